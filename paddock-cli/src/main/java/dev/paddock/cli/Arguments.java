@@ -20,31 +20,31 @@ final class Arguments {
   private Arguments() {}
 
   static boolean areReadable(String[] args) {
-    byte[] typed;
+    byte[] commandLine;
     try {
-      typed = Files.readAllBytes(COMMAND_LINE);
+      commandLine = Files.readAllBytes(COMMAND_LINE);
     } catch (IOException e) {
       // Without /proc, only the JVM's own replacement characters can be detected.
-      typed = new byte[0];
+      commandLine = new byte[0];
     }
-    return areReadable(args, System.getProperty("sun.jnu.encoding", ""), typed);
+    return areReadable(args, System.getProperty("sun.jnu.encoding", ""), commandLine);
   }
 
   /**
    * Returns whether the arguments were decoded without loss.
    *
    * @param encoding the charset that the JVM used to decode them
-   * @param typed the raw command line: NUL-terminated strings, ending with the arguments
+   * @param commandLine the raw command line: NUL-terminated strings, ending with the arguments
    */
-  static boolean areReadable(String[] args, String encoding, byte[] typed) {
-    boolean asked = false;
+  static boolean areReadable(String[] args, String encoding, byte[] commandLine) {
+    boolean hasQuestionMark = false;
     for (String arg : args) {
       if (arg.indexOf('\uFFFD') >= 0) {
         return false;
       }
-      asked |= arg.indexOf('?') >= 0;
+      hasQuestionMark |= arg.indexOf('?') >= 0;
     }
-    return !asked || !isAscii(encoding) || !hasMore(typed, args.length);
+    return !hasQuestionMark || !isAscii(encoding) || !containsNonAscii(commandLine, args.length);
   }
 
   private static boolean isAscii(String encoding) {
@@ -57,13 +57,13 @@ final class Arguments {
   /**
    * Returns whether the last {@code parts} strings of the command line contain a non-ASCII byte.
    */
-  private static boolean hasMore(byte[] typed, int parts) {
+  private static boolean containsNonAscii(byte[] commandLine, int parts) {
     int left = parts;
-    for (int i = typed.length - 2; i >= 0 && left > 0; i--) {
-      if (typed[i] < 0) {
+    for (int i = commandLine.length - 2; i >= 0 && left > 0; i--) {
+      if (commandLine[i] < 0) {
         return true;
       }
-      left -= typed[i] == 0 ? 1 : 0;
+      left -= commandLine[i] == 0 ? 1 : 0;
     }
     return false;
   }

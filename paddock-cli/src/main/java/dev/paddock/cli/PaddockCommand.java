@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
       LabCommand.class,
       WorkerCommand.class,
       SoakWorkerCommand.class,
-      RehearseCommand.class,
+      CdsTrainingCommand.class,
       CommandLine.HelpCommand.class
     })
 public final class PaddockCommand implements Runnable {
@@ -72,8 +72,8 @@ public final class PaddockCommand implements Runnable {
         .setUsageHelpWidth(100)
         // Keys and names may begin with an @.
         .setExpandAtFiles(false)
-        .setExecutionExceptionHandler(PaddockCommand::crash)
-        .setParameterExceptionHandler(PaddockCommand::refuse);
+        .setExecutionExceptionHandler(PaddockCommand::handleInternalError)
+        .setParameterExceptionHandler(PaddockCommand::handleUsageError);
   }
 
   @Override
@@ -87,7 +87,8 @@ public final class PaddockCommand implements Runnable {
    * Reports an unexpected exception. The doctor, lease and cache commands cannot use picocli's
    * default exit code of 1, because they return it for normal results such as "not found".
    */
-  private static int crash(Exception e, CommandLine command, ParseResult parsed) throws Exception {
+  private static int handleInternalError(Exception e, CommandLine command, ParseResult parsed)
+      throws Exception {
     if (command.getCommandSpec().exitCodeOnInvalidInput() != ExitCodes.USAGE) {
       throw e;
     }
@@ -98,13 +99,13 @@ public final class PaddockCommand implements Runnable {
       err.println("  at " + frame);
     }
     err.flush();
-    return ExitCodes.CRASHED;
+    return ExitCodes.INTERNAL_ERROR;
   }
 
-  private static int refuse(ParameterException e, String[] args) {
+  private static int handleUsageError(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
     PrintWriter err = command.getErr();
-    err.println(Mistakes.text(e, args));
+    err.println(UsageErrors.message(e, args));
     err.println("See ./" + command.getCommandSpec().qualifiedName() + " --help");
     return command.getCommandSpec().exitCodeOnInvalidInput();
   }

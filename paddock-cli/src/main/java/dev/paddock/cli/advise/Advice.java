@@ -16,38 +16,38 @@ import java.util.Map;
  */
 final class Advice {
   /** Euler's constant. */
-  private static final double GAMMA = 0.5772156649;
+  private static final double EULER_GAMMA = 0.5772156649;
 
   /** Early refresh caps the load time in its formula at this fraction of the TTL. */
-  private static final double DELTA_PART_MAX = 0.1;
+  private static final double MAX_DELTA_TTL_FRACTION = 0.1;
 
-  private static final double DELTA_MIN = 0.001;
+  private static final double MIN_DELTA_SECONDS = 0.001;
 
   /** The largest acceptable fraction of expiries that early refresh fails to prevent. */
-  private static final double NOTICED_MAX = 0.01;
+  private static final double MAX_MISS_PROBABILITY = 0.01;
 
   private static final double BETA_MAX = 10;
 
   /** Refreshing more than this fraction of the TTL before expiry causes too many extra loads. */
-  private static final double GAP_PART_MAX = 0.25;
+  private static final double MAX_LEAD_TTL_FRACTION = 0.25;
 
   /** An adopted cache treats a key as hot once one process has had this many hits on its value. */
   private static final double HOT_HITS = 8;
 
   /** One line of the report: a value and the formula behind it. */
-  record Figure(String name, double value, String unit, String shown, String formula) {}
+  record Estimate(String name, double value, String unit, String formatted, String formula) {}
 
-  private final Workload load;
+  private final Workload workload;
   private final Mode mode;
   private final List<String> notes;
 
-  Advice(Workload load) {
-    this(load, Mode.NATIVE, List.of());
+  Advice(Workload workload) {
+    this(workload, Mode.NATIVE, List.of());
   }
 
-  Advice(Workload load, Mode mode, List<String> notes) {
+  Advice(Workload workload, Mode mode, List<String> notes) {
     this.mode = mode;
-    this.load = load;
+    this.workload = workload;
     this.notes = List.copyOf(notes);
   }
 
@@ -56,109 +56,111 @@ final class Advice {
   }
 
   Workload workload() {
-    return load;
+    return workload;
   }
 
   /** Returns the number of loads per expiry for unprotected cache-aside. */
   double loadsUnprotected() {
-    return 1 + load.rate() * load.p50();
+    return 1 + workload.rate() * workload.p50();
   }
 
   /** Returns the number of loads per expiry if each process runs one load at a time. */
-  double loadsPerProcess() {
-    double others = load.processes() - 1.0;
-    return 1 + others * (1 - Math.exp(-load.rate() * load.p50() / load.processes()));
+  double loadsWithSingleFlight() {
+    double others = workload.processes() - 1.0;
+    return 1 + others * (1 - Math.exp(-workload.rate() * workload.p50() / workload.processes()));
   }
 
   /** Returns the time between two expiries, in seconds. */
-  double cycle() {
-    return load.ttl() + 1 / load.rate() + load.p50();
+  double expiryInterval() {
+    return workload.ttl() + 1 / workload.rate() + workload.p50();
   }
 
   /** Returns the number of callers that arrive during one load. */
-  double waiters() {
-    return load.rate() * load.p50();
+  double waitersPerExpiry() {
+    return workload.rate() * workload.p50();
   }
 
-  double lease() {
-    return Math.min(Math.max(2 * load.p99(), load.floor()), load.cap());
+  double leaseSeconds() {
+    return Math.min(Math.max(2 * workload.p99(), workload.leaseFloor()), workload.leaseCap());
   }
 
   double staleWindow() {
-    return lease() + load.p99() + 1 / load.rate();
+    return leaseSeconds() + workload.p99() + 1 / workload.rate();
   }
 
   /** Returns the load time that the early refresh formula uses (delta in the XFetch paper). */
   double delta() {
-    return Math.max(DELTA_MIN, Math.min(load.p50(), load.ttl() * DELTA_PART_MAX));
+    return Math.max(
+        MIN_DELTA_SECONDS, Math.min(workload.p50(), workload.ttl() * MAX_DELTA_TTL_FRACTION));
   }
 
   /** Returns how many seconds before expiry an adopted cache may refresh a hot key. */
-  private double window(double beta) {
-    return Math.min(load.ttl() / 2, beta * Math.max(0.1, 3 * load.p50()));
+  private double refreshWindow(double beta) {
+    return Math.min(workload.ttl() / 2, beta * Math.max(0.1, 3 * workload.p50()));
   }
 
   /**
    * Returns the probability that no process considers the key hot when the refresh window opens.
    */
-  private double cold(double beta) {
-    double hits = load.rate() / load.processes() * (load.ttl() - window(beta));
+  private double coldProbability(double beta) {
+    double hits = workload.rate() / workload.processes() * (workload.ttl() - refreshWindow(beta));
     double term = Math.exp(-hits);
     double fewer = 0;
     for (int k = 1; k <= HOT_HITS; k++) {
       fewer += term;
       term *= hits / k;
     }
-    return Math.pow(fewer, load.processes());
+    return Math.pow(fewer, workload.processes());
   }
 
   /** Returns how many requests trigger a refresh per expiry, before the lease deduplicates them. */
-  double draws(double beta) {
+  double refreshTriggers(double beta) {
     if (mode != Mode.NATIVE) {
-      return 1 - noticed(beta);
+      return 1 - missProbability(beta);
     }
     // At most, every request that arrives during the first refresh triggers another.
-    return Math.min(loadsUnprotected(), Math.exp(load.p50() / (delta() * beta)));
+    return Math.min(loadsUnprotected(), Math.exp(workload.p50() / (delta() * beta)));
   }
 
   /** Returns the mean time from the first refresh to the expiry, in seconds. */
-  double gap(double beta) {
+  double refreshLeadTime(double beta) {
     if (mode != Mode.NATIVE) {
-      return mode == Mode.ADOPTED ? Math.max(0, window(beta) - 1 / load.rate()) : 0;
+      return mode == Mode.ADOPTED ? Math.max(0, refreshWindow(beta) - 1 / workload.rate()) : 0;
     }
     double scale = delta() * beta;
-    double many = load.rate() * scale;
+    double many = workload.rate() * scale;
     // The XFetch paper's formula assumes many requests per load. Adding the exponential integral
     // makes it exact.
-    return scale * (Math.log(many) + GAMMA + exponentialIntegral(many));
+    return scale * (Math.log(many) + EULER_GAMMA + exponentialIntegral(many));
   }
 
   /** Returns the fraction of expiries for which no refresh starts in time. */
-  double noticed(double beta) {
+  double missProbability(double beta) {
     if (mode != Mode.NATIVE) {
-      double late = Math.exp(-load.rate() * Math.max(0, window(beta) - load.p50()));
-      return mode == Mode.ADOPTED ? Math.max(cold(beta), late) : 1;
+      double late = Math.exp(-workload.rate() * Math.max(0, refreshWindow(beta) - workload.p50()));
+      return mode == Mode.ADOPTED ? Math.max(coldProbability(beta), late) : 1;
     }
-    double many = load.rate() * delta() * beta;
-    return Math.exp(-many * Math.exp(-load.p50() / (delta() * beta)));
+    double many = workload.rate() * delta() * beta;
+    return Math.exp(-many * Math.exp(-workload.p50() / (delta() * beta)));
   }
 
   /**
    * Returns the user's beta, or else the smallest beta from 1 to 10 that prevents enough expiries.
    */
   double beta() {
-    if (load.beta() > 0) {
-      return load.beta();
+    if (workload.beta() > 0) {
+      return workload.beta();
     }
     double beta = 1;
-    while (noticed(beta) > NOTICED_MAX && beta < BETA_MAX) {
+    while (missProbability(beta) > MAX_MISS_PROBABILITY && beta < BETA_MAX) {
       beta += 0.5;
     }
     return beta;
   }
 
   boolean isEarlyRefreshWorthIt() {
-    return noticed(beta()) <= NOTICED_MAX && gap(beta()) <= load.ttl() * GAP_PART_MAX;
+    return missProbability(beta()) <= MAX_MISS_PROBABILITY
+        && refreshLeadTime(beta()) <= workload.ttl() * MAX_LEAD_TTL_FRACTION;
   }
 
   /** Computes E1(x), using its power series up to 1 and its continued fraction above. */
@@ -167,7 +169,7 @@ final class Advice {
       return 0;
     }
     if (x <= 1) {
-      double sum = -Math.log(x) - GAMMA;
+      double sum = -Math.log(x) - EULER_GAMMA;
       double term = 1;
       for (int k = 1; k <= 30; k++) {
         term *= -x / k;
@@ -182,14 +184,14 @@ final class Advice {
     return Math.exp(-x) / (x + fraction);
   }
 
-  List<Figure> expected() {
+  List<Estimate> estimates() {
     double beta = beta();
-    String b = Spans.number(beta);
-    List<Figure> all = new ArrayList<>();
+    String b = Seconds.formatNumber(beta);
+    List<Estimate> all = new ArrayList<>();
     add(
         all,
         "expiries per hour",
-        3_600 / cycle(),
+        3_600 / expiryInterval(),
         "",
         "3600 s / (TTL + time to the next request + load)");
     add(
@@ -201,7 +203,7 @@ final class Advice {
     add(
         all,
         "loads per expiry, one at a time in each process",
-        loadsPerProcess(),
+        loadsWithSingleFlight(),
         "",
         "1 + (processes - 1) x (1 - e^(-rate x load / processes)): each process that"
             + " gets a request");
@@ -209,32 +211,32 @@ final class Advice {
     add(
         all,
         "wait, unprotected",
-        load.p50(),
+        workload.p50(),
         "s",
         "each caller waits for its own load; longer if the source slows down under them");
     add(
         all,
         "callers that wait per expiry, Paddock without stale values",
-        waiters(),
+        waitersPerExpiry(),
         "",
         "rate x load p50: the requests that arrive during the load");
     add(
         all,
         "their mean wait",
-        load.p50() / 2,
+        workload.p50() / 2,
         "s",
         "load p50 / 2: arrivals are spread evenly over the load");
     if (mode == Mode.ADOPTED) {
       add(
           all,
           "refresh before the expiry, early-refresh = " + b,
-          gap(beta),
+          refreshLeadTime(beta),
           "s",
           "W - 1 / rate; W: beta x 3 loads, at least beta x 100 ms and at most half the TTL");
       add(
           all,
           "expiries that callers still see, early-refresh = " + b,
-          100 * noticed(beta),
+          100 * missProbability(beta),
           "%",
           "e^(-rate (W - load)), or the chance that no process has had 8 hits if that is larger");
     }
@@ -250,31 +252,31 @@ final class Advice {
     add(
         all,
         "refreshes triggered per expiry, beta = " + b,
-        draws(beta),
+        refreshTriggers(beta),
         "",
         "e^(load / (D beta)), XFetch (VLDB 2015); the fill lease reduces them to one load");
     add(
         all,
         "refresh before the expiry, beta = " + b,
-        gap(beta),
+        refreshLeadTime(beta),
         "s",
         "D beta (ln(rate D beta) + 0.577 + E1(rate D beta)), XFetch; D: load, at most a tenth of"
             + " the TTL");
     add(
         all,
         "expiries that callers still see, beta = " + b,
-        100 * noticed(beta),
+        100 * missProbability(beta),
         "%",
         "e^(-rate D beta e^(-load / (D beta))): no refresh started in time");
     return all;
   }
 
-  List<Figure> recommended() {
-    List<Figure> all = new ArrayList<>();
+  List<Estimate> recommendations() {
+    List<Estimate> all = new ArrayList<>();
     add(
         all,
         "lease",
-        lease(),
+        leaseSeconds(),
         "s",
         "min(max(2 x load p99, floor), cap), which Paddock computes itself:"
             + " docs/reference/cache.md#adaptive-lease-duration");
@@ -287,10 +289,10 @@ final class Advice {
           "lease + load p99 + 1 / rate: no caller waits, even if the loading process is killed");
     }
     if (mode != Mode.COORDINATED) {
-      String name = setting("earlyRefresh", "early-refresh");
-      if (isBeyondEarlyRefresh()) {
+      String name = settingName("earlyRefresh", "early-refresh");
+      if (isEarlyRefreshIneffective()) {
         all.add(
-            new Figure(
+            new Estimate(
                 name,
                 0,
                 "",
@@ -303,20 +305,21 @@ final class Advice {
     return all;
   }
 
-  private String setting(String option, String property) {
+  private String settingName(String option, String property) {
     return mode == Mode.NATIVE ? option : property;
   }
 
-  private boolean isBeyondEarlyRefresh() {
-    return mode == Mode.COORDINATED || (load.beta() == 0 && noticed(beta()) > NOTICED_MAX);
+  private boolean isEarlyRefreshIneffective() {
+    return mode == Mode.COORDINATED
+        || (workload.beta() == 0 && missProbability(beta()) > MAX_MISS_PROBABILITY);
   }
 
   private String betaReason() {
-    if (load.beta() > 0) {
+    if (workload.beta() > 0) {
       return "as given";
     }
     return beta() == 1
-        ? setting("the XFetch paper's optimum; ", "") + "callers see less than 1 % of expiries"
+        ? settingName("the XFetch paper's optimum; ", "") + "callers see less than 1 % of expiries"
         : "the smallest value, in steps of 0.5, at which callers see at most 1 % of expiries";
   }
 
@@ -324,76 +327,78 @@ final class Advice {
     List<String> all = new ArrayList<>(notes);
     if (mode == Mode.ADOPTED && !isEarlyRefreshWorthIt()) {
       all.add(
-          noticed(beta()) > NOTICED_MAX
+          missProbability(beta()) > MAX_MISS_PROBABILITY
               ? "With early-refresh, callers would still see "
-                  + Spans.number(100 * noticed(beta()))
+                  + Seconds.formatNumber(100 * missProbability(beta()))
                   + " % of the expiries. Raise time-to-live, or try early-refresh-at=0.7."
               : "With early-refresh more than a quarter of the TTL is lost: raise time-to-live.");
     } else if (mode == Mode.NATIVE && !isEarlyRefreshWorthIt()) {
       all.add(
-          noticed(beta()) > NOTICED_MAX
+          missProbability(beta()) > MAX_MISS_PROBABILITY
               ? "The key is read too rarely for early refresh: callers would still see "
-                  + Spans.number(100 * noticed(beta()))
+                  + Seconds.formatNumber(100 * missProbability(beta()))
                   + " % of the expiries. Serve stale values where that is allowed."
               : "With early refresh more than a quarter of the TTL is lost: prefer serveStaleFor,"
                   + " or earlyRefreshAt(0.8).");
     }
-    if (load.p99() > load.maxWait() && mode != Mode.NATIVE) {
+    if (workload.p99() > workload.maxWait() && mode != Mode.NATIVE) {
       all.add(
           "At least 1 % of loads outlast the wait for them ("
-              + Spans.text(load.maxWait())
+              + Seconds.format(workload.maxWait())
               + "). Raise max-load-time, and max-wait if it is set, above "
-              + Spans.text(load.p99())
+              + Seconds.format(workload.p99())
               + ".");
-    } else if (load.p99() > load.maxWait()) {
+    } else if (workload.p99() > workload.maxWait()) {
       all.add(
-          (load.p50() > load.maxWait()
+          (workload.p50() > workload.maxWait()
                   ? "At least half of the loads are"
                   : "At least 1 % of loads are")
               + " longer than maxWait ("
-              + Spans.text(load.maxWait())
+              + Seconds.format(workload.maxWait())
               + "): those waiters get the otherwise(...) fallback. Raise maxWait above "
-              + Spans.text(load.p99())
+              + Seconds.format(workload.p99())
               + ", or serve stale values.");
     }
-    if (load.p50() >= load.ttl()) {
+    if (workload.p50() >= workload.ttl()) {
       all.add("A load takes as long as its value is fresh: raise the TTL.");
     }
     return all;
   }
 
   private static void add(
-      List<Figure> all, String name, double value, String unit, String formula) {
-    String shown =
-        unit.equals("s") ? Spans.text(value) : (Spans.number(value) + " " + unit).strip();
-    all.add(new Figure(name, value, unit, shown, formula));
+      List<Estimate> all, String name, double value, String unit, String formula) {
+    String formatted =
+        unit.equals("s")
+            ? Seconds.format(value)
+            : (Seconds.formatNumber(value) + " " + unit).strip();
+    all.add(new Estimate(name, value, unit, formatted, formula));
   }
 
   /** Returns the JSON report. Times are in seconds, and the field names are public API. */
   Map<String, Object> json() {
     Map<String, Object> given = new LinkedHashMap<>();
     given.put("mode", mode.text());
-    given.put("requestsPerSecond", load.rate());
-    given.put("loadP50Seconds", load.p50());
-    given.put("loadP99Seconds", load.p99());
-    given.put("ttlSeconds", load.ttl());
-    given.put("processes", load.processes());
-    given.put("maxWaitSeconds", load.maxWait());
+    given.put("requestsPerSecond", workload.rate());
+    given.put("loadP50Seconds", workload.p50());
+    given.put("loadP99Seconds", workload.p99());
+    given.put("ttlSeconds", workload.ttl());
+    given.put("processes", workload.processes());
+    given.put("maxWaitSeconds", workload.maxWait());
     Map<String, Object> expected = new LinkedHashMap<>();
-    expected.put("expiriesPerHour", 3_600 / cycle());
+    expected.put("expiriesPerHour", 3_600 / expiryInterval());
     expected.put("loadsPerExpiryUnprotected", loadsUnprotected());
-    expected.put("loadsPerExpiryOneInEachProcess", loadsPerProcess());
+    expected.put("loadsPerExpiryOneInEachProcess", loadsWithSingleFlight());
     expected.put("loadsPerExpiryPaddock", 1);
-    expected.put("waitSecondsUnprotected", load.p50());
-    expected.put("waitersPerExpiryPaddock", waiters());
-    expected.put("meanWaitSecondsPaddock", load.p50() / 2);
-    expected.put("refreshesDrawnPerExpiry", draws(beta()));
-    expected.put("refreshSecondsBeforeExpiry", gap(beta()));
-    expected.put("expiriesMetPart", noticed(beta()));
+    expected.put("waitSecondsUnprotected", workload.p50());
+    expected.put("waitersPerExpiryPaddock", waitersPerExpiry());
+    expected.put("meanWaitSecondsPaddock", workload.p50() / 2);
+    expected.put("refreshesDrawnPerExpiry", refreshTriggers(beta()));
+    expected.put("refreshSecondsBeforeExpiry", refreshLeadTime(beta()));
+    expected.put("expiriesMetPart", missProbability(beta()));
     Map<String, Object> recommended = new LinkedHashMap<>();
-    recommended.put("leaseSeconds", lease());
+    recommended.put("leaseSeconds", leaseSeconds());
     recommended.put("serveStaleForSecondsMin", mode == Mode.NATIVE ? staleWindow() : 0);
-    recommended.put("earlyRefreshBeta", isBeyondEarlyRefresh() ? 0 : beta());
+    recommended.put("earlyRefreshBeta", isEarlyRefreshIneffective() ? 0 : beta());
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("given", given);
     all.put("expected", expected);

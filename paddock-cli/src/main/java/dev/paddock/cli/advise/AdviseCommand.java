@@ -50,35 +50,35 @@ import picocli.CommandLine.Spec;
       "Exit code: 0 on success, 1 if the file is unreadable, 2 for invalid input."
     })
 public final class AdviseCommand implements Callable<Integer> {
-  private static final double NOT_KNOWN = Double.NaN;
+  private static final double UNKNOWN = Double.NaN;
 
   @Spec private @Nullable CommandSpec spec;
 
   @Option(
       names = "--requests-per-second",
       paramLabel = "RATE",
-      converter = Numbers.Rate.class,
+      converter = Numbers.RateConverter.class,
       description = "Request rate for the key, across all processes.")
   private @Nullable Double rate;
 
   @Option(
       names = "--load-p50",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description = "Median load time.")
   private @Nullable Double p50;
 
   @Option(
       names = "--load-p99",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description = "99th percentile of the load time. Default: --load-p50.")
   private @Nullable Double p99;
 
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description = "How long a value stays fresh. Default: ${DEFAULT-VALUE}.",
       defaultValue = "5m")
   private double ttl;
@@ -102,13 +102,13 @@ public final class AdviseCommand implements Callable<Integer> {
   @Option(
       names = "--max-wait",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description = "maxWait of the cache. Default: 5s if native, else 30s.")
   private @Nullable Double maxWait;
 
   @Option(
       names = "--beta",
-      converter = Numbers.Decimal.class,
+      converter = Numbers.DecimalConverter.class,
       paramLabel = "N",
       description = "Early-refresh factor to evaluate. Default: the recommended one.")
   private double beta;
@@ -116,17 +116,17 @@ public final class AdviseCommand implements Callable<Integer> {
   @Option(
       names = "--lease-floor",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description = "leaseFloor of the cache. Default: ${DEFAULT-VALUE}.",
       defaultValue = "1s")
-  private double floor;
+  private double leaseFloor;
 
   @Option(
       names = "--lease-cap",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description = "leaseCap of the cache. Default: two fifths of --max-wait.")
-  private @Nullable Double cap;
+  private @Nullable Double leaseCap;
 
   @Option(
       names = "--metrics",
@@ -147,21 +147,21 @@ public final class AdviseCommand implements Callable<Integer> {
   @Option(
       names = "--over",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Seconds.class,
       description =
           "With --metrics: the period that the counters cover. Default:"
               + " process_uptime_seconds.")
-  private @Nullable Double over;
+  private @Nullable Double metricsPeriod;
 
   @Option(
       names = "--share",
-      converter = Numbers.Decimal.class,
+      converter = Numbers.DecimalConverter.class,
       paramLabel = "PART",
       description = {
         "With --metrics: the key's share of the cache's reads, such as 0.1 or 10%%."
             + " Default: 1, the worst case."
       })
-  private @Nullable Double share;
+  private @Nullable Double keyShare;
 
   @Option(
       names = "--json",
@@ -174,36 +174,36 @@ public final class AdviseCommand implements Callable<Integer> {
     return requireNonNull(spec).commandLine().getOut();
   }
 
-  private ParameterException wrong(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(requireNonNull(spec).commandLine(), message);
   }
 
   @Override
   public Integer call() {
-    double metered = NOT_KNOWN;
-    double p50Seen = NOT_KNOWN;
-    double p99Seen = NOT_KNOWN;
+    double metered = UNKNOWN;
+    double p50Seen = UNKNOWN;
+    double p99Seen = UNKNOWN;
     Mode kind = Mode.NATIVE;
     List<String> notes = new ArrayList<>();
     if (metrics != null) {
-      PrometheusText scrape;
+      PrometheusScrape scrape;
       String name;
       try {
         scrape =
-            PrometheusText.decode(
+            PrometheusScrape.decode(
                 metrics.equals("-")
                     ? System.in.readAllBytes()
                     : Files.readAllBytes(Path.of(metrics)));
-        name = cacheOf(scrape);
-        metered = rate == null ? rateOf(scrape, name) : NOT_KNOWN;
+        name = selectCache(scrape);
+        metered = rate == null ? rateOf(scrape, name) : UNKNOWN;
       } catch (IOException e) {
         requireNonNull(spec)
             .commandLine()
             .getErr()
-            .println("--metrics: " + metrics + " can't be read: " + why(e));
+            .println("--metrics: " + metrics + " can't be read: " + describe(e));
         return 1;
       } catch (IllegalArgumentException e) {
-        throw wrong("--metrics: " + metrics + ": " + e.getMessage());
+        throw usageError("--metrics: " + metrics + ": " + e.getMessage());
       }
 
       kind = scrape.mode(name);
@@ -212,19 +212,19 @@ public final class AdviseCommand implements Callable<Integer> {
       if (p99 == null && scrape.isBeyondBuckets(name, 0.99)) {
         notes.add(
             "More than 1 % of loads took longer than the last bucket of the scrape, "
-                + Spans.text(p99Seen)
+                + Seconds.format(p99Seen)
                 + ": the real p99 is higher, so the lease is too short. Pass --load-p99.");
       }
       if (Double.isNaN(p50Seen) && p50 == null) {
-        throw wrong(
+        throw usageError(
             "--metrics: no load of the cache \""
                 + name
                 + "\" has completed yet, or histograms are off: pass --load-p50");
       }
-    } else if (cache != null || over != null || share != null) {
-      throw wrong("--cache, --over and --share require --metrics");
+    } else if (cache != null || metricsPeriod != null || keyShare != null) {
+      throw usageError("--cache, --over and --share require --metrics");
     }
-    double loadP50 = given("--load-p50", p50, p50Seen);
+    double loadP50 = optionOrMetric("--load-p50", p50, p50Seen);
     double loadP99 = p99 != null ? p99 : Math.max(loadP50, Double.isNaN(p99Seen) ? 0 : p99Seen);
     kind = mode != null ? mode : kind;
     double wait = maxWait != null ? maxWait : kind == Mode.NATIVE ? 5 : 30;
@@ -233,19 +233,19 @@ public final class AdviseCommand implements Callable<Integer> {
       advice =
           new Advice(
               new Workload(
-                  given("--requests-per-second", rate, metered),
+                  optionOrMetric("--requests-per-second", rate, metered),
                   loadP50,
                   loadP99,
                   ttl,
                   processes,
                   wait,
                   beta,
-                  floor,
-                  cap != null ? cap : Workload.defaultCap(wait, floor)),
+                  leaseFloor,
+                  leaseCap != null ? leaseCap : Workload.defaultCap(wait, leaseFloor)),
               kind,
               notes);
     } catch (IllegalArgumentException e) {
-      throw wrong(String.valueOf(e.getMessage()));
+      throw usageError(String.valueOf(e.getMessage()));
     }
     if (json) {
       out().println(Json.write(advice.json()));
@@ -256,53 +256,53 @@ public final class AdviseCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static String why(IOException e) {
+  private static String describe(IOException e) {
     return e instanceof NoSuchFileException
         ? "there is no such file"
         : e instanceof AccessDeniedException ? "permission denied" : String.valueOf(e.getMessage());
   }
 
-  private String cacheOf(PrometheusText scrape) {
+  private String selectCache(PrometheusScrape scrape) {
     Collection<String> all = scrape.caches();
     if (all.isEmpty()) {
-      throw wrong(
+      throw usageError(
           "--metrics: "
               + metrics
               + " has no paddock_read_total: is paddock-micrometer on the class path?");
     }
     if (cache == null && all.size() > 1) {
-      throw wrong("--metrics: choose a --cache: there are " + String.join(", ", all));
+      throw usageError("--metrics: choose a --cache: there are " + String.join(", ", all));
     }
     if (cache != null && !all.contains(cache)) {
-      throw wrong(
+      throw usageError(
           "--cache: there is no cache \"" + cache + "\": there are " + String.join(", ", all));
     }
     return cache != null ? cache : all.iterator().next();
   }
 
-  private double rateOf(PrometheusText scrape, String name) {
-    double part = share == null ? 1 : share;
+  private double rateOf(PrometheusScrape scrape, String name) {
+    double part = keyShare == null ? 1 : keyShare;
     if (!(part > 0 && part <= 1)) {
-      throw wrong("--share must be greater than 0 and at most 1, is " + part);
+      throw usageError("--share must be greater than 0 and at most 1, is " + part);
     }
     double uptime = scrape.uptime();
-    double seconds = over != null ? over : uptime;
+    double seconds = metricsPeriod != null ? metricsPeriod : uptime;
     if (!(seconds > 0)) {
-      throw wrong("--metrics: " + metrics + " has no process_uptime_seconds: pass --over");
+      throw usageError("--metrics: " + metrics + " has no process_uptime_seconds: pass --over");
     }
     double reads = scrape.reads(name);
     if (!(reads > 0)) {
-      throw wrong("--metrics: the cache \"" + name + "\" was never read");
+      throw usageError("--metrics: the cache \"" + name + "\" was never read");
     }
     return reads / seconds * part * processes;
   }
 
-  private double given(String option, @Nullable Double value, double seen) {
+  private double optionOrMetric(String option, @Nullable Double value, double seen) {
     if (value != null) {
       return value;
     }
     if (Double.isNaN(seen)) {
-      throw wrong("pass " + option + ", or give a scrape with --metrics");
+      throw usageError("pass " + option + ", or give a scrape with --metrics");
     }
     return seen;
   }
@@ -312,22 +312,22 @@ public final class AdviseCommand implements Callable<Integer> {
     Workload given = advice.workload();
     out.println(
         "A key read "
-            + Spans.rate(given.rate())
+            + Seconds.formatRate(given.rate())
             + " times a second by "
             + processes
             + " processes together, loaded in "
-            + Spans.text(given.p50())
+            + Seconds.format(given.p50())
             + " (p99 "
-            + Spans.text(given.p99())
+            + Seconds.format(given.p99())
             + "), fresh for "
-            + Spans.text(ttl)
+            + Seconds.format(ttl)
             + ".");
     out.println();
     out.println("Estimates");
-    advice.expected().forEach(figure -> print(out, figure));
+    advice.estimates().forEach(figure -> print(out, figure));
     out.println();
     out.println("Recommended settings for --mode " + advice.mode().text());
-    advice.recommended().forEach(figure -> print(out, figure));
+    advice.recommendations().forEach(figure -> print(out, figure));
     for (String remark : advice.remarks()) {
       out.println();
       out.println("Note: " + remark);
@@ -338,7 +338,7 @@ public final class AdviseCommand implements Callable<Integer> {
             + " process fails.");
   }
 
-  private static void print(PrintWriter out, Advice.Figure figure) {
-    out.printf("  %-58s %10s%n      %s%n", figure.name(), figure.shown(), figure.formula());
+  private static void print(PrintWriter out, Advice.Estimate figure) {
+    out.printf("  %-58s %10s%n      %s%n", figure.name(), figure.formatted(), figure.formula());
   }
 }

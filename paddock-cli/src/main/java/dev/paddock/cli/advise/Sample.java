@@ -51,10 +51,10 @@ record Sample(String name, Map<String, String> labels, double value) {
     if (name == null) {
       throw malformed();
     }
-    return new Sample(name, labels, number(line.group("value")));
+    return new Sample(name, labels, parseNumber(line.group("value")));
   }
 
-  static double number(String text) {
+  static double parseNumber(String text) {
     return switch (text.toLowerCase(Locale.ROOT)) {
       case "inf", "+inf", "infinity", "+infinity" -> Double.POSITIVE_INFINITY;
       case "-inf", "-infinity" -> Double.NEGATIVE_INFINITY;

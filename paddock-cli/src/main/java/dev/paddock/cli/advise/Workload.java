@@ -12,8 +12,8 @@ package dev.paddock.cli.advise;
  * @param p99 the 99th percentile of the load time
  * @param maxWait how long a caller waits for another caller's load
  * @param beta the early refresh factor, or 0 to have one recommended
- * @param floor the minimum lease duration
- * @param cap the maximum lease duration
+ * @param leaseFloor the minimum lease duration
+ * @param leaseCap the maximum lease duration
  */
 record Workload(
     double rate,
@@ -23,22 +23,22 @@ record Workload(
     int processes,
     double maxWait,
     double beta,
-    double floor,
-    double cap) {
+    double leaseFloor,
+    double leaseCap) {
   Workload {
-    positive("--requests-per-second", rate);
-    positive("--load-p50", p50);
-    positive("--load-p99", p99);
-    positive("--ttl", ttl);
-    positive("--max-wait", maxWait);
-    positive("--lease-floor", floor);
-    positive("--lease-cap", cap);
+    requirePositive("--requests-per-second", rate);
+    requirePositive("--load-p50", p50);
+    requirePositive("--load-p99", p99);
+    requirePositive("--ttl", ttl);
+    requirePositive("--max-wait", maxWait);
+    requirePositive("--lease-floor", leaseFloor);
+    requirePositive("--lease-cap", leaseCap);
     if (p99 < p50) {
       throw new IllegalArgumentException(
           "--load-p99 must not be shorter than --load-p50: "
-              + Spans.text(p99)
+              + Seconds.format(p99)
               + " is less than "
-              + Spans.text(p50));
+              + Seconds.format(p50));
     }
     if (processes < 1) {
       throw new IllegalArgumentException("--processes must be at least 1, is " + processes);
@@ -46,17 +46,17 @@ record Workload(
     if (!(beta >= 0 && beta <= 10)) {
       throw new IllegalArgumentException("--beta must be between 0 and 10, is " + beta);
     }
-    if (cap < floor) {
+    if (leaseCap < leaseFloor) {
       throw new IllegalArgumentException("--lease-cap must not be shorter than --lease-floor");
     }
   }
 
   /** The cap of a cache that sets none, as in {@link dev.paddock.CacheBuilder#leaseCap}. */
-  static double defaultCap(double maxWait, double floor) {
-    return maxWait > floor ? Math.min(Math.max(0.4 * maxWait, floor), 300) : 300;
+  static double defaultCap(double maxWait, double leaseFloor) {
+    return maxWait > leaseFloor ? Math.min(Math.max(0.4 * maxWait, leaseFloor), 300) : 300;
   }
 
-  private static void positive(String option, double value) {
+  private static void requirePositive(String option, double value) {
     if (!(value > 0) || Double.isInfinite(value)) {
       throw new IllegalArgumentException(option + " must be greater than 0, is " + value);
     }

@@ -10,9 +10,9 @@ import dev.paddock.Codecs;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm.FillLease;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -56,7 +56,7 @@ import picocli.CommandLine.Parameters;
     sortOptions = false)
 final class CacheInvalidateCommand implements Callable<Integer> {
   /** The default number of keys to scan to find out what kind of cache this is. */
-  private static final long LOOK = 200_000;
+  private static final long DEFAULT_SCAN_KEYS = 200_000;
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
   private String cache = "";
@@ -99,15 +99,15 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   @Option(
       names = "--yes",
       description = "skip the confirmation for --all, or for a key that Paddock did not write")
-  private boolean yes;
+  private boolean assumeYes;
 
   @Option(names = "--stale", description = "make the value stale instead of removing it (expire)")
-  private boolean stale;
+  private boolean makeStale;
 
   @Option(
       names = "--hold-off",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Durations.class,
       description =
           "block loads for this long so that a lagging database can catch up, like holdOff (default: none)")
   private @Nullable Duration holdOff;
@@ -115,7 +115,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   @Option(
       names = "--tag-skew",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "tagSkew of the cache, for --tag and --all (default: 100ms)")
   private @Nullable Duration tagSkew;
 
@@ -123,7 +123,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       names = "--longest-life",
       paramLabel = "TIME",
       defaultValue = "7d",
-      converter = Spans.class,
+      converter = Durations.class,
       description =
           "for --tag and --all: the longest lifetime of any value, including stale time"
               + " (default: ${DEFAULT-VALUE})")
@@ -163,34 +163,36 @@ final class CacheInvalidateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    int ways = (key == null ? 0 : 1) + (tag == null ? 0 : 1) + (all ? 1 : 0);
-    if (ways != 1) {
-      throw options.refused("specify exactly one of KEY, --tag TAG and --all");
+    int selectors = (key == null ? 0 : 1) + (tag == null ? 0 : 1) + (all ? 1 : 0);
+    if (selectors != 1) {
+      throw options.usageError("specify exactly one of KEY, --tag TAG and --all");
     }
-    if (key == null && (stale || holdOff != null)) {
-      throw options.refused("--stale and --hold-off require a KEY");
+    if (key == null && (makeStale || holdOff != null)) {
+      throw options.usageError("--stale and --hold-off require a KEY");
     }
     if (delete && !all) {
-      throw options.refused("--delete requires --all");
+      throw options.usageError("--delete requires --all");
     }
     if (keysWithColons && !delete) {
-      throw options.refused("--keys-with-colons requires --all --delete");
+      throw options.usageError("--keys-with-colons requires --all --delete");
     }
     if (scanKeys != null && scanKeys < 1) {
-      throw options.refused("--scan-keys: must be at least 1, is " + scanKeys);
+      throw options.usageError("--scan-keys: must be at least 1, is " + scanKeys);
     }
     return options.run(this::invalidate);
   }
 
-  private int invalidate(Values values, Screen screen) throws InterruptedException {
-    Cache<String, byte[]> target = target(values);
-    return key == null ? many(values, target, screen) : one(values, target, key, screen);
+  private int invalidate(CacheInspector inspector, Terminal terminal) throws InterruptedException {
+    Cache<String, byte[]> target = buildCache(inspector);
+    return key == null
+        ? invalidateTagOrAll(inspector, target, terminal)
+        : invalidateKey(inspector, target, key, terminal);
   }
 
-  private Cache<String, byte[]> target(Values values) {
+  private Cache<String, byte[]> buildCache(CacheInspector inspector) {
     try {
       CacheBuilder<String, byte[]> builder =
-          values
+          inspector
               .paddock()
               .<String, byte[]>cache(cache, Codecs.bytes())
               .keyPrefix(options.prefix())
@@ -205,89 +207,95 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       }
       return builder.build();
     } catch (IllegalArgumentException e) {
-      throw options.refused(String.valueOf(e.getMessage()));
+      throw options.usageError(String.valueOf(e.getMessage()));
     }
   }
 
-  private int one(Values values, Cache<String, byte[]> target, String one, Screen screen)
+  private int invalidateKey(
+      CacheInspector inspector, Cache<String, byte[]> target, String cacheKey, Terminal terminal)
       throws InterruptedException {
-    byte[] space = Values.space(options.prefix(), cache);
-    ValueView before = values.view(space, Values.key(space, one));
+    byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
+    ValueView before = inspector.inspect(namespace, CacheInspector.key(namespace, cacheKey));
     if (before.state() == ValueView.State.UNREADABLE
-        && !agreed(
-            screen,
+        && !confirm(
+            terminal,
             before.key()
                 + " holds no value that Paddock can read, and may belong to another"
                 + " application or to Spring's cache (use "
-                + KeySpace.evictionRoute(cache)
+                + CacheScanner.evictionRoute(cache)
                 + " for that). Delete it?")) {
-      return told(screen, Outcome.DECLINED, null, "not invalidated");
+      return report(terminal, Outcome.DECLINED, null, "not invalidated");
     }
     boolean missing = before.state() == ValueView.State.MISSING;
     FillLease lease = before.lease();
-    KeySpace.Found found =
+    CacheScanner.Sample sample =
         missing && (lease == null || lease.owner() == null)
-            ? values.keys(options.prefix(), cache).look(one, LOOK, screen)
+            ? inspector
+                .scanner(options.prefix(), cache)
+                .sample(cacheKey, DEFAULT_SCAN_KEYS, terminal)
             : null;
-    if (found != null && found.hasOnlySpringValues()) {
-      return reportSpringCache(screen, found);
+    if (sample != null && sample.hasOnlySpringValues()) {
+      return reportSpringCache(terminal, sample);
     }
-    if (stale) {
-      target.expire(one);
+    if (makeStale) {
+      target.expire(cacheKey);
     } else {
-      target.invalidate(one);
+      target.invalidate(cacheKey);
     }
-    if (found != null) {
-      String doubt = !found.some() && found.complete() ? ", and " + found.doubt(cache) : "";
-      warnOfSpringValues(screen, found);
-      return told(
-          screen, Outcome.NOTHING_STORED, null, before.key() + ": nothing was stored" + doubt);
+    if (sample != null) {
+      String hint =
+          !sample.hasValues() && sample.complete() ? ", and " + sample.notFoundHint(cache) : "";
+      warnOfSpringValues(terminal, sample);
+      return report(
+          terminal, Outcome.NOTHING_STORED, null, before.key() + ": nothing was stored" + hint);
     }
     String text =
         before.key()
-            + (stale ? ": made stale" : ": invalidated")
+            + (makeStale ? ": made stale" : ": invalidated")
             + "; it was "
             + (missing ? "being loaded" : before.summary());
-    return told(screen, stale ? Outcome.MADE_STALE : Outcome.INVALIDATED, null, text);
+    return report(terminal, makeStale ? Outcome.MADE_STALE : Outcome.INVALIDATED, null, text);
   }
 
-  private int reportSpringCache(Screen screen, KeySpace.Found found) {
-    return told(
-        screen, Outcome.SPRING_CACHE, null, "Nothing was changed: " + found.springAdvice(cache));
+  private int reportSpringCache(Terminal terminal, CacheScanner.Sample sample) {
+    return report(
+        terminal, Outcome.SPRING_CACHE, null, "Nothing was changed: " + sample.springAdvice(cache));
   }
 
-  private void warnOfSpringValues(Screen screen, KeySpace.Found found) {
-    if (found.springKey() != null) {
-      screen.complain(found.springAdvice(cache));
+  private void warnOfSpringValues(Terminal terminal, CacheScanner.Sample sample) {
+    if (sample.springKey() != null) {
+      terminal.printError(sample.springAdvice(cache));
     }
   }
 
-  private boolean agreed(Screen screen, String question) {
-    if (yes) {
+  private boolean confirm(Terminal terminal, String question) {
+    if (assumeYes) {
       return true;
     }
-    Boolean answer = screen.confirm(question);
+    Boolean answer = terminal.confirm(question);
     if (answer == null) {
-      throw options.refused(question + " Nothing was done: without a terminal add --yes");
+      throw options.usageError(question + " Nothing was done: without a terminal add --yes");
     }
     return answer;
   }
 
-  private int many(Values values, Cache<String, byte[]> target, Screen screen)
+  private int invalidateTagOrAll(
+      CacheInspector inspector, Cache<String, byte[]> target, Terminal terminal)
       throws InterruptedException {
     String name = options.prefix() + cache;
-    KeySpace keys = values.keys(options.prefix(), cache);
-    KeySpace.Found found = keys.look(null, scanKeys == null ? LOOK : scanKeys, screen);
+    CacheScanner keys = inspector.scanner(options.prefix(), cache);
+    CacheScanner.Sample sample =
+        keys.sample(null, scanKeys == null ? DEFAULT_SCAN_KEYS : scanKeys, terminal);
     // A partial scan cannot rule out that one of Paddock's own caches has the same name.
-    if (found.hasOnlySpringValues() && found.complete()) {
-      return reportSpringCache(screen, found);
+    if (sample.hasOnlySpringValues() && sample.complete()) {
+      return reportSpringCache(terminal, sample);
     }
-    warnOfSpringValues(screen, found);
+    warnOfSpringValues(terminal, sample);
     if (delete) {
-      return deleted(name, keys, found, screen);
+      return deleteAll(name, keys, sample, terminal);
     }
-    if (all && !agreed(screen, question(name, found))) {
-      return told(screen, Outcome.DECLINED, null, "not invalidated");
+    if (all && !confirm(terminal, clearPrompt(name, sample))) {
+      return report(terminal, Outcome.DECLINED, null, "not invalidated");
     }
     if (tag == null) {
       target.clear();
@@ -295,41 +303,43 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       try {
         target.invalidateTag(tag);
       } catch (IllegalArgumentException e) {
-        throw options.refused("--tag: " + e.getMessage());
+        throw options.usageError("--tag: " + e.getMessage());
       }
     }
     String what = tag == null ? "all values" : "all values with the tag " + tag;
-    if (found.tagged()) {
-      return told(screen, Outcome.INVALIDATED, null, name + ": " + what + " invalidated");
+    if (sample.tagged()) {
+      return report(terminal, Outcome.INVALIDATED, null, name + ": " + what + " invalidated");
     }
     String raised = name + ": an invalidation timestamp was set for " + what;
-    return !found.some() && found.complete()
-        ? told(screen, Outcome.NOTHING_STORED, null, raised + ", but " + found.doubt(cache))
-        : told(screen, Outcome.BARRIER_RAISED, null, raised + ". " + unsure(found));
+    return !sample.hasValues() && sample.complete()
+        ? report(
+            terminal, Outcome.NOTHING_STORED, null, raised + ", but " + sample.notFoundHint(cache))
+        : report(terminal, Outcome.BARRIER_RAISED, null, raised + ". " + tagLagCaveat(sample));
   }
 
-  private static String unsure(KeySpace.Found found) {
+  private static String tagLagCaveat(CacheScanner.Sample sample) {
     String why =
-        found.failure() == null
+        sample.failure() == null
             ? "and none of the scanned values shows that it was"
-            : "which is unknown because its values could not be scanned (" + found.failure() + ")";
+            : "which is unknown because its values could not be scanned (" + sample.failure() + ")";
     return "It applies only if the cache was built with tagLag, "
         + why
         + "; otherwise its values are still served: use --all --delete.";
   }
 
-  private static String question(String name, KeySpace.Found found) {
-    return found.tagged()
+  private static String clearPrompt(String name, CacheScanner.Sample sample) {
+    return sample.tagged()
         ? "Invalidate all values of " + name + "? Each will have to be reloaded."
-        : "Set an invalidation timestamp for all values of " + name + "? " + unsure(found);
+        : "Set an invalidation timestamp for all values of " + name + "? " + tagLagCaveat(sample);
   }
 
-  private int deleted(String name, KeySpace keys, KeySpace.Found found, Screen screen)
+  private int deleteAll(
+      String name, CacheScanner keys, CacheScanner.Sample sample, Terminal terminal)
       throws InterruptedException {
     long limit = scanKeys == null ? Long.MAX_VALUE : scanKeys;
-    KeySpace.Survey survey = keys.survey(limit, screen);
+    CacheScanner.DeletionPreview survey = keys.previewDeletion(limit, terminal);
     if (!keysWithColons && !survey.withColons().isEmpty()) {
-      throw options.refused(
+      throw options.usageError(
           "Nothing was deleted: "
               + survey.withColons().text()
               + " may belong to other caches. If so, name one of them, with --prefix "
@@ -337,12 +347,12 @@ final class CacheInvalidateCommand implements Callable<Integer> {
               + ": or its full prefix. If they all belong to this cache, add"
               + " --keys-with-colons");
     }
-    if (!agreed(
-        screen,
+    if (!confirm(
+        terminal,
         "Delete " + survey.all().text() + " of " + name + "? Each will have to be reloaded.")) {
-      return told(screen, Outcome.DECLINED, null, "not invalidated");
+      return report(terminal, Outcome.DECLINED, null, "not invalidated");
     }
-    KeySpace.Deleted deleted = keys.delete(limit, screen);
+    CacheScanner.DeletionResult deleted = keys.delete(limit, terminal);
     StringBuilder text = new StringBuilder(name);
     text.append(": ")
         .append(deleted.values())
@@ -364,10 +374,10 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     }
     boolean nothing = deleted.values() + deleted.loads() == 0;
     if (nothing && deleted.complete()) {
-      text.append(": ").append(found.doubt(cache));
+      text.append(": ").append(sample.notFoundHint(cache));
     }
-    return told(
-        screen,
+    return report(
+        terminal,
         !deleted.complete()
             ? Outcome.PARTLY
             : nothing ? Outcome.NOTHING_STORED : Outcome.INVALIDATED,
@@ -375,14 +385,14 @@ final class CacheInvalidateCommand implements Callable<Integer> {
         text.toString());
   }
 
-  private int told(Screen screen, Outcome outcome, @Nullable Long deleted, String text) {
-    screen.println(
+  private int report(Terminal terminal, Outcome outcome, @Nullable Long deleted, String text) {
+    terminal.println(
         json
             ? Json.write(new Report(options.prefix() + cache, key, tag, outcome, deleted, text))
             : text);
     return switch (outcome) {
       case INVALIDATED, MADE_STALE, BARRIER_RAISED -> ExitCodes.OK;
-      case NOTHING_STORED, SPRING_CACHE, PARTLY, DECLINED -> ExitCodes.NO;
+      case NOTHING_STORED, SPRING_CACHE, PARTLY, DECLINED -> ExitCodes.NEGATIVE_RESULT;
     };
   }
 }

@@ -8,7 +8,7 @@ import dev.paddock.PaddockException;
 import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
+import dev.paddock.cli.tool.Terminal;
 import io.lettuce.core.RedisException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -22,7 +22,7 @@ final class CacheOptionsMixin {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;
 
-  @Mixin private AddressOptions where = new AddressOptions();
+  @Mixin private AddressOptions addressOptions = new AddressOptions();
 
   @Option(
       names = "--prefix",
@@ -32,36 +32,36 @@ final class CacheOptionsMixin {
   private String prefix = "";
 
   @FunctionalInterface
-  interface Work {
-    int with(Values values, Screen screen) throws InterruptedException;
+  interface Action {
+    int run(CacheInspector inspector, Terminal terminal) throws InterruptedException;
   }
 
   /**
    * Connects, runs the action and returns its exit code. Prints Redis errors instead of throwing.
    */
-  int run(Work work) throws InterruptedException {
+  int run(Action work) throws InterruptedException {
     if (spec == null) {
       throw new IllegalStateException("no command line");
     }
-    Screen screen = Screen.of(spec.commandLine());
-    Address address = where.address();
-    try (Values values = open(address)) {
-      values.warnOfReplica(screen);
-      return work.with(values, screen);
+    Terminal terminal = Terminal.of(spec.commandLine());
+    Address address = addressOptions.address();
+    try (CacheInspector inspector = open(address)) {
+      inspector.warnOfReplica(terminal);
+      return work.run(inspector, terminal);
     } catch (PaddockException e) {
-      screen.complain(AddressOptions.advised(e.getMessage()));
+      terminal.printError(AddressOptions.withPasswordAdvice(e.getMessage()));
       return ExitCodes.UNREACHABLE;
     } catch (RedisException e) {
-      screen.complain(address + ": " + e.getMessage());
+      terminal.printError(address + ": " + e.getMessage());
       return ExitCodes.UNREACHABLE;
     }
   }
 
-  private Values open(Address address) {
+  private CacheInspector open(Address address) {
     try {
-      return Values.open(address, where.timeout());
+      return CacheInspector.open(address, addressOptions.timeout());
     } catch (IllegalArgumentException e) {
-      throw refused(String.valueOf(e.getMessage()));
+      throw usageError(String.valueOf(e.getMessage()));
     }
   }
 
@@ -69,7 +69,7 @@ final class CacheOptionsMixin {
     return prefix;
   }
 
-  ParameterException refused(String message) {
+  ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }

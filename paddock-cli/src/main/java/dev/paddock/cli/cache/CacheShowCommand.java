@@ -56,21 +56,23 @@ final class CacheShowCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     return options.run(
-        (values, screen) -> {
-          byte[] space = Values.space(options.prefix(), cache);
-          ValueView view = values.view(space, Values.key(space, key));
+        (inspector, terminal) -> {
+          byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
+          ValueView view = inspector.inspect(namespace, CacheInspector.key(namespace, key));
           if (json) {
-            screen.println(Json.write(view.report()));
+            terminal.println(Json.write(view.report()));
           } else {
-            view.print(screen);
+            view.print(terminal);
           }
           if (view.state() == ValueView.State.MISSING && view.lease() == null) {
-            KeySpace.Found found =
-                values.keys(options.prefix(), cache).look(key, KeySpace.QUICK_SCAN_KEYS, screen);
-            if (found.springKey() != null) {
-              screen.complain(found.springAdvice(cache));
-            } else if (!json && !found.some() && found.complete()) {
-              screen.println("  " + found.doubt(cache));
+            CacheScanner.Sample sample =
+                inspector
+                    .scanner(options.prefix(), cache)
+                    .sample(key, CacheScanner.QUICK_SCAN_KEYS, terminal);
+            if (sample.springKey() != null) {
+              terminal.printError(sample.springAdvice(cache));
+            } else if (!json && !sample.hasValues() && sample.complete()) {
+              terminal.println("  " + sample.notFoundHint(cache));
             }
           }
           return view.exitCode();

@@ -8,9 +8,9 @@ import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
@@ -57,9 +57,9 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class CacheWatchCommand implements Callable<Integer> {
-  private static final Duration EVERY_MIN = Duration.ofMillis(10);
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);
   private static final int MESSAGES_MAX = 10_000;
-  private static final DateTimeFormatter TIME =
+  private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneId.systemDefault());
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
@@ -78,87 +78,90 @@ final class CacheWatchCommand implements Callable<Integer> {
       names = "--every",
       paramLabel = "TIME",
       defaultValue = "200ms",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "polling interval, at least 10ms (default: ${DEFAULT-VALUE})")
-  private Duration every = Duration.ofMillis(200);
+  private Duration pollInterval = Duration.ofMillis(200);
 
   @Option(
       names = "--for",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "how long to watch (default: until Ctrl-C)")
-  private @Nullable Duration length;
+  private @Nullable Duration duration;
 
   @Option(names = "--json", description = "print a JSON object on each line")
   private boolean json;
 
   /** One event of the JSON output. */
-  record Line(String at, String what, String key, String text) {}
+  record Event(String at, String what, String key, String text) {}
 
   @Override
   public Integer call() throws InterruptedException {
-    if (every.compareTo(EVERY_MIN) < 0) {
-      throw options.refused("--every: must be at least 10ms");
+    if (pollInterval.compareTo(MIN_POLL_INTERVAL) < 0) {
+      throw options.usageError("--every: must be at least 10ms");
     }
     return options.run(this::watch);
   }
 
-  private int watch(Values values, Screen screen) throws InterruptedException {
-    KeySpace.Found found =
-        values.keys(options.prefix(), cache).look(key, KeySpace.QUICK_SCAN_KEYS, screen);
-    if (found.springKey() != null) {
-      screen.complain(found.springAdvice(cache));
+  private int watch(CacheInspector inspector, Terminal terminal) throws InterruptedException {
+    CacheScanner.Sample sample =
+        inspector
+            .scanner(options.prefix(), cache)
+            .sample(key, CacheScanner.QUICK_SCAN_KEYS, terminal);
+    if (sample.springKey() != null) {
+      terminal.printError(sample.springAdvice(cache));
     }
-    byte[] space = Values.space(options.prefix(), cache);
-    StoreKey watched = key == null ? null : Values.key(space, key);
-    BlockingQueue<Line> told = new LinkedBlockingQueue<>(MESSAGES_MAX);
-    HintSubscription changes = values.store().watch(space, new Changes(told, watched));
+    byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
+    StoreKey watched = key == null ? null : CacheInspector.key(namespace, key);
+    BlockingQueue<Event> events = new LinkedBlockingQueue<>(MESSAGES_MAX);
+    HintSubscription changes =
+        inspector.store().watch(namespace, new QueueingListener(events, watched));
     HintSubscription hints =
         watched == null
             ? null
-            : values
+            : inspector
                 .store()
-                .subscribe(watched, entry -> offer(told, "hint", watched.toString(), ""));
-    long end = length == null ? 0 : System.nanoTime() + length.toNanos();
+                .subscribe(watched, entry -> offer(events, "hint", watched.toString(), ""));
+    long end = duration == null ? 0 : System.nanoTime() + duration.toNanos();
     try {
-      ValueView last = watched == null ? null : values.view(space, watched);
+      ValueView last = watched == null ? null : inspector.inspect(namespace, watched);
       if (last != null) {
-        print(screen, "now", last.key(), last.summary() + "; " + last.leaseSummary());
+        print(terminal, "now", last.key(), last.summary() + "; " + last.leaseSummary());
       } else {
-        print(screen, "now", options.prefix() + cache, "waiting for messages");
+        print(terminal, "now", options.prefix() + cache, "waiting for messages");
       }
-      boolean gone = false;
-      while (length == null || end - System.nanoTime() > 0) {
-        long nanos = every.toNanos();
-        if (length != null) {
+      boolean unreachable = false;
+      while (duration == null || end - System.nanoTime() > 0) {
+        long nanos = pollInterval.toNanos();
+        if (duration != null) {
           nanos = Math.min(nanos, Math.max(1, end - System.nanoTime()));
         }
-        Line message = told.poll(nanos, TimeUnit.NANOSECONDS);
+        Event message = events.poll(nanos, TimeUnit.NANOSECONDS);
         if (message != null && !message.what().equals("hint")) {
-          print(screen, message.what(), message.key(), message.text());
+          print(terminal, message.what(), message.key(), message.text());
         }
         if (watched == null && message != null) {
           continue;
         }
         try {
-          ValueView next = watched == null ? null : values.view(space, watched);
+          ValueView next = watched == null ? null : inspector.inspect(namespace, watched);
           if (next == null) {
             // An unreachable server also sends no notifications, so check that it responds.
-            values.probe(space);
+            inspector.checkReachable(namespace);
           }
-          if (gone) {
-            print(screen, "back", options.prefix() + cache, "Redis answers again");
+          if (unreachable) {
+            print(terminal, "back", options.prefix() + cache, "Redis answers again");
           }
-          gone = false;
+          unreachable = false;
           if (last != null && next != null) {
-            compare(screen, last, next);
+            printChanges(terminal, last, next);
           }
           last = next;
         } catch (PaddockException | RedisException e) {
-          if (!gone) {
-            print(screen, "outage", options.prefix() + cache, String.valueOf(e.getMessage()));
+          if (!unreachable) {
+            print(terminal, "outage", options.prefix() + cache, String.valueOf(e.getMessage()));
           }
-          gone = true;
+          unreachable = true;
         }
       }
       return ExitCodes.OK;
@@ -170,25 +173,25 @@ final class CacheWatchCommand implements Callable<Integer> {
     }
   }
 
-  private static void offer(BlockingQueue<Line> told, String what, String key, String text) {
+  private static void offer(BlockingQueue<Event> events, String what, String key, String text) {
     // Drop events when the queue is full: nobody could read that many anyway.
-    boolean unused = told.offer(new Line(Instant.now().toString(), what, key, text));
+    boolean unused = events.offer(new Event(Instant.now().toString(), what, key, text));
   }
 
   /** Queues the cache's pub/sub notifications for printing. */
-  private record Changes(BlockingQueue<Line> told, @Nullable StoreKey watched)
+  private record QueueingListener(BlockingQueue<Event> events, @Nullable StoreKey watched)
       implements ChangeListener {
     @Override
     public void changed(StoreKey changed) {
       if (watched == null || watched.equals(changed)) {
-        offer(told, "changed", changed.toString(), "put, invalidated or made stale");
+        offer(events, "changed", changed.toString(), "put, invalidated or made stale");
       }
     }
 
     @Override
     public void raised(String label, long barrierMillis) {
       offer(
-          told,
+          events,
           "barrier",
           label.startsWith("t") ? "tag " + label.substring(1) : "all values",
           "values whose load began up to " + Instant.ofEpochMilli(barrierMillis) + " are outdated");
@@ -196,15 +199,15 @@ final class CacheWatchCommand implements Callable<Integer> {
 
     @Override
     public void missed() {
-      offer(told, "connected", "", "subscribed; earlier notifications may have been missed");
+      offer(events, "connected", "", "subscribed; earlier notifications may have been missed");
     }
   }
 
-  private void compare(Screen screen, ValueView before, ValueView now) {
-    if (!before.leaseIdentity().equals(now.leaseIdentity())) {
-      print(screen, "lease", now.key(), now.leaseSummary());
+  private void printChanges(Terminal terminal, ValueView before, ValueView now) {
+    if (!before.leaseFingerprint().equals(now.leaseFingerprint())) {
+      print(terminal, "lease", now.key(), now.leaseSummary());
     }
-    if (!before.identity().equals(now.identity())) {
+    if (!before.valueFingerprint().equals(now.valueFingerprint())) {
       StoredEntry entry = now.entry();
       String what =
           entry == null
@@ -213,23 +216,24 @@ final class CacheWatchCommand implements Callable<Integer> {
                   ? "filled"
                   : now.state() == ValueView.State.FRESH ? "put" : "stale";
       print(
-          screen,
+          terminal,
           what,
           now.key(),
           now.summary()
               + (entry != null && what.equals("filled")
-                  ? "; the load took " + Spans.text(Duration.ofMillis(entry.loadMillis()))
+                  ? "; the load took " + Durations.format(Duration.ofMillis(entry.loadMillis()))
                   : ""));
     } else if (before.state() != now.state()) {
-      print(screen, "expired", now.key(), now.summary());
+      print(terminal, "expired", now.key(), now.summary());
     }
   }
 
-  private void print(Screen screen, String what, String about, String text) {
+  private void print(Terminal terminal, String what, String about, String text) {
     Instant at = Instant.now();
-    screen.println(
+    terminal.println(
         json
-            ? Json.write(new Line(at.toString(), what, about, text))
-            : String.format(Locale.ROOT, "%s  %-9s  %s: %s", TIME.format(at), what, about, text));
+            ? Json.write(new Event(at.toString(), what, about, text))
+            : String.format(
+                Locale.ROOT, "%s  %-9s  %s: %s", TIME_FORMAT.format(at), what, about, text));
   }
 }

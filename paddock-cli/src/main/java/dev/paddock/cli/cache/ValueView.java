@@ -4,9 +4,9 @@
  */
 package dev.paddock.cli.cache;
 
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm.FillLease;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoredEntry;
@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of a cached value, its fill lease and its tags.
  *
  * @param bytes the stored size, including the header
- * @param leftMillis the remaining TTL, or -1 if the key has none
+ * @param ttlMillis the remaining TTL, or -1 if the key has none
  * @param leaseIsForeign whether the lease's key holds something other than a lease
- * @param barriers the invalidation timestamp of each tag in server milliseconds; the empty tag
- *     stands for the whole cache
+ * @param invalidationTimes the invalidation timestamp of each tag in server milliseconds; the empty
+ *     tag stands for the whole cache
  * @param markerVersions the current version of the cache's marker, then of each tag's marker
  * @param nowMillis the server's time
  */
@@ -34,10 +34,10 @@ record ValueView(
     String key,
     ReadReply reply,
     long bytes,
-    long leftMillis,
+    long ttlMillis,
     @Nullable FillLease lease,
     boolean leaseIsForeign,
-    Map<String, Long> barriers,
+    Map<String, Long> invalidationTimes,
     List<Long> markerVersions,
     long nowMillis) {
 
@@ -86,7 +86,7 @@ record ValueView(
   int exitCode() {
     return switch (state()) {
       case FRESH, STALE -> ExitCodes.OK;
-      case MISSING -> ExitCodes.NO;
+      case MISSING -> ExitCodes.NEGATIVE_RESULT;
       case UNREADABLE -> ExitCodes.FAULT;
     };
   }
@@ -103,7 +103,7 @@ record ValueView(
     Set<String> names = new TreeSet<>();
     for (int i = 0; i < markerVersions.size(); i++) {
       String name = i == 0 ? "" : entry.tags().get(i - 1);
-      if (entry.loadStartMillis() <= barriers.getOrDefault(name, 0L)
+      if (entry.loadStartMillis() <= invalidationTimes.getOrDefault(name, 0L)
           || (!stored.isEmpty() && !stored.get(i).equals(markerVersions.get(i)))) {
         names.add(name);
       }
@@ -128,22 +128,22 @@ record ValueView(
     String what = entry.negative() ? "negative (\"there is no such value\"), " : "";
     String age =
         state() == State.FRESH
-            ? "fresh for another " + span(soft - nowMillis)
-            : "stale for " + span(nowMillis - soft);
+            ? "fresh for another " + formatMillis(soft - nowMillis)
+            : "stale for " + formatMillis(nowMillis - soft);
     // Only caches with tagLag store tags and check invalidation timestamps.
     String caveat =
         entry.tags().isEmpty() ? " if the cache uses tagLag; otherwise it is still served" : "";
     return what
         + age
-        + (outdatedBy().isEmpty() ? "" : ", and outdated by " + barrierNames() + caveat);
+        + (outdatedBy().isEmpty() ? "" : ", and outdated by " + invalidationCauses() + caveat);
   }
 
-  private String barrierNames() {
+  private String invalidationCauses() {
     return String.join(", ", outdatedBy().stream().map(this::cause).toList());
   }
 
   private String cause(String tag) {
-    if (barriers.containsKey(tag)) {
+    if (invalidationTimes.containsKey(tag)) {
       return tag.isEmpty() ? "a clear of the cache" : "its tag " + tag;
     }
     return "a lost marker of " + (tag.isEmpty() ? "the cache" : "its tag " + tag);
@@ -159,7 +159,7 @@ record ValueView(
     }
     if (lease.holdOffMillis() > nowMillis) {
       return "hold-off after an invalidation: no load may start for another "
-          + span(lease.holdOffMillis() - nowMillis);
+          + formatMillis(lease.holdOffMillis() - nowMillis);
     }
     String waits =
         lease.awaited() ? "; another process is waiting" : "; no other process is waiting";
@@ -170,13 +170,13 @@ record ValueView(
     if (lease.isLive(nowMillis)) {
       long left = lease.deadlineMillis() - nowMillis;
       if (lease.owner() == null) {
-        return "failure backoff (coolDown): no load may start for another " + span(left);
+        return "failure backoff (coolDown): no load may start for another " + formatMillis(left);
       }
       return lease.owner()
           + " is loading: lease granted or renewed "
-          + span(lease.length().toMillis() - left)
+          + formatMillis(lease.length().toMillis() - left)
           + " ago, valid for another "
-          + span(left)
+          + formatMillis(left)
           + waits
           + degraded;
     }
@@ -185,16 +185,16 @@ record ValueView(
         : "no load in progress: the lease of "
             + lease.owner()
             + " expired "
-            + span(nowMillis - lease.deadlineMillis())
+            + formatMillis(nowMillis - lease.deadlineMillis())
             + " ago (the loader died or is slow; its value can still be stored)";
   }
 
-  private static String span(long millis) {
-    return Spans.text(Duration.ofMillis(millis));
+  private static String formatMillis(long millis) {
+    return Durations.format(Duration.ofMillis(millis));
   }
 
   /** Returns a string that changes when the value is written or removed, but not as it ages. */
-  String identity() {
+  String valueFingerprint() {
     StoredEntry entry = entry();
     return entry == null
         ? state().name()
@@ -208,7 +208,7 @@ record ValueView(
   }
 
   /** Returns a string that changes when the lease changes, except for renewals. */
-  String leaseIdentity() {
+  String leaseFingerprint() {
     if (lease == null) {
       return leaseIsForeign ? "foreign" : "none";
     }
@@ -245,7 +245,7 @@ record ValueView(
         entry == null ? null : Instant.ofEpochMilli(entry.softExpiryMillis()).toString(),
         entry == null ? null : String.format(Locale.ROOT, "%016x", entry.epoch()),
         entry == null ? null : entry.seq(),
-        leftMillis,
+        ttlMillis,
         entry == null ? List.of() : entry.tags(),
         outdatedBy().stream().filter(tag -> !tag.isEmpty()).toList(),
         outdatedBy().contains(""),
@@ -256,7 +256,7 @@ record ValueView(
         leaseSummary());
   }
 
-  void print(Screen screen) {
+  void print(Terminal terminal) {
     String style =
         switch (state()) {
           case FRESH -> outdatedBy().isEmpty() ? "fg(green),bold" : "fg(yellow),bold";
@@ -264,27 +264,27 @@ record ValueView(
           case MISSING -> "bold";
           case UNREADABLE -> "fg(red),bold";
         };
-    screen.println(key + ": " + screen.styled(style, summary()));
+    terminal.println(key + ": " + terminal.styled(style, summary()));
     StoredEntry entry = entry();
     if (entry != null) {
-      line(
-          screen,
+      printField(
+          terminal,
           "load",
           "began "
               + Instant.ofEpochMilli(entry.loadStartMillis())
               + " ("
-              + span(nowMillis - entry.loadStartMillis())
+              + formatMillis(nowMillis - entry.loadStartMillis())
               + " ago), took "
-              + span(entry.loadMillis()));
-      line(
-          screen,
+              + formatMillis(entry.loadMillis()));
+      printField(
+          terminal,
           "stored by",
           entry.epoch() == StoredEntry.NO_EPOCH
               ? "put, or expired manually (no epoch)"
               : String.format(
                   Locale.ROOT, "a fill, lease %d of the epoch %016x", entry.seq(), entry.epoch()));
-      line(
-          screen,
+      printField(
+          terminal,
           "size",
           bytes
               + " bytes, "
@@ -293,29 +293,31 @@ record ValueView(
               + (entry.compressed() ? " (compressed)" : "")
               + ", schema version "
               + entry.schemaVersion());
-      tags(screen, entry);
+      printTags(terminal, entry);
     } else if (state() == State.UNREADABLE) {
-      line(screen, "size", bytes + " bytes");
+      printField(terminal, "size", bytes + " bytes");
     }
     if (state() != State.MISSING) {
-      line(
-          screen,
+      printField(
+          terminal,
           "kept",
-          leftMillis < 0 ? "forever: it has no TTL" : "for another " + span(leftMillis) + " (TTL)");
+          ttlMillis < 0
+              ? "forever: it has no TTL"
+              : "for another " + formatMillis(ttlMillis) + " (TTL)");
     }
-    line(screen, "lease", leaseSummary());
+    printField(terminal, "lease", leaseSummary());
   }
 
-  private void tags(Screen screen, StoredEntry entry) {
+  private void printTags(Terminal terminal, StoredEntry entry) {
     if (entry.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
-      line(screen, "tags", "unreadable: caches with tagLag treat the value as invalidated");
+      printField(terminal, "tags", "unreadable: caches with tagLag treat the value as invalidated");
     } else if (!entry.tags().isEmpty()) {
-      line(screen, "tags", String.join(", ", entry.tags()));
+      printField(terminal, "tags", String.join(", ", entry.tags()));
     }
-    barriers.forEach(
+    invalidationTimes.forEach(
         (tag, millis) ->
-            line(
-                screen,
+            printField(
+                terminal,
                 "barrier",
                 (tag.isEmpty() ? "of all values" : "of the tag " + tag)
                     + " at "
@@ -325,7 +327,7 @@ record ValueView(
                         : ": the load began after it")));
   }
 
-  private static void line(Screen screen, String name, String text) {
-    screen.println(String.format(Locale.ROOT, "  %-10s %s", name, text));
+  private static void printField(Terminal terminal, String name, String text) {
+    terminal.println(String.format(Locale.ROOT, "  %-10s %s", name, text));
   }
 }

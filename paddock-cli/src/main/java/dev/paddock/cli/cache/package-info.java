@@ -1,6 +1,6 @@
 /**
- * Implements {@code paddock cache}. {@code Values} reads from Redis, {@code ValueView} formats one
- * value, and {@code KeySpace} scans a whole cache.
+ * Implements {@code paddock cache}. {@code CacheInspector} reads from Redis, {@code ValueView}
+ * formats one value, and {@code CacheScanner} scans a whole cache.
  */
 @NullMarked
 package dev.paddock.cli.cache;

@@ -17,39 +17,39 @@ import org.jspecify.annotations.Nullable;
 
 /** The threads that read from the cache in one worker process during one round. */
 final class Callers {
-  private final Order.Run run;
-  private final Reading reading;
-  private final Consumer<Report> reports;
-  private final Consumer<Report.Mark> marks;
-  private final Consumer<List<Report.Answer>> whenDone;
-  private final AtomicInteger asked = new AtomicInteger();
-  private final AtomicInteger busy;
+  private final Instruction.StartRound round;
+  private final CacheReader reader;
+  private final Consumer<WorkerMessage> messages;
+  private final Consumer<WorkerMessage.TimelineEvent> timeline;
+  private final Consumer<List<WorkerMessage.ReadResult>> whenDone;
+  private final AtomicInteger startedCallers = new AtomicInteger();
+  private final AtomicInteger activeCallers;
   private final AtomicBoolean stopped = new AtomicBoolean();
-  private final Queue<Report.Answer> answers = new ConcurrentLinkedQueue<>();
+  private final Queue<WorkerMessage.ReadResult> readResults = new ConcurrentLinkedQueue<>();
 
   /**
    * Creates the callers.
    *
-   * @param reports receives {@link Report.AllAsked}
-   * @param marks receives events for the lab's timeline
+   * @param messages receives {@link WorkerMessage.ReadsStarted}
+   * @param timeline receives events for the lab's timeline
    * @param whenDone receives all results after the last caller has finished
    */
   Callers(
-      Order.Run run,
-      Reading reading,
-      Consumer<Report> reports,
-      Consumer<Report.Mark> marks,
-      Consumer<List<Report.Answer>> whenDone) {
-    this.run = run;
-    this.reading = reading;
-    this.reports = reports;
-    this.marks = marks;
+      Instruction.StartRound round,
+      CacheReader reader,
+      Consumer<WorkerMessage> messages,
+      Consumer<WorkerMessage.TimelineEvent> timeline,
+      Consumer<List<WorkerMessage.ReadResult>> whenDone) {
+    this.round = round;
+    this.reader = reader;
+    this.messages = messages;
+    this.timeline = timeline;
     this.whenDone = whenDone;
-    this.busy = new AtomicInteger(run.callers());
+    this.activeCallers = new AtomicInteger(round.callers());
   }
 
   void start(ExecutorService threads) {
-    for (int i = 0; i < run.callers(); i++) {
+    for (int i = 0; i < round.callers(); i++) {
       int caller = i;
       threads.execute(() -> call(caller));
     }
@@ -62,70 +62,76 @@ final class Callers {
 
   private void call(int caller) {
     try {
-      if (run.steady() == null) {
-        askTogether();
+      if (round.fixedRate() == null) {
+        readSimultaneously();
       } else {
-        askSteadily(caller, run.steady());
+        readAtFixedRate(caller, round.fixedRate());
       }
     } catch (InterruptedException e) {
       // The worker is shutting down.
       Thread.currentThread().interrupt();
     } finally {
-      if (busy.decrementAndGet() == 0) {
-        whenDone.accept(List.copyOf(answers));
+      if (activeCallers.decrementAndGet() == 0) {
+        whenDone.accept(List.copyOf(readResults));
       }
     }
   }
 
-  private void askTogether() throws InterruptedException {
-    WallClock.sleepUntil(run.startAtMicros());
-    long askedMicros = WallClock.micros();
-    if (asked.incrementAndGet() == run.callers()) {
-      reports.accept(new Report.AllAsked(run.round()));
+  private void readSimultaneously() throws InterruptedException {
+    WallClock.sleepUntil(round.startAtMicros());
+    long requestedMicros = WallClock.micros();
+    if (startedCallers.incrementAndGet() == round.callers()) {
+      messages.accept(new WorkerMessage.ReadsStarted(round.round()));
     }
-    answers.add(ask(askedMicros));
-    for (int reads = 1; (run.again() || reads < run.reads()) && !stopped.get(); reads++) {
-      answers.add(ask(WallClock.micros()));
+    readResults.add(read(requestedMicros));
+    for (int reads = 1;
+        (round.untilStopped() || reads < round.reads()) && !stopped.get();
+        reads++) {
+      readResults.add(read(WallClock.micros()));
     }
   }
 
-  private void askSteadily(int caller, Order.Steady steady) throws InterruptedException {
+  private void readAtFixedRate(int caller, Instruction.FixedRate steady)
+      throws InterruptedException {
     long period = TimeUnit.MILLISECONDS.toMicros(steady.periodMillis());
     long duration = TimeUnit.MILLISECONDS.toMicros(steady.durationMillis());
-    for (long at = period * caller / run.callers(); at < duration && !stopped.get(); at += period) {
-      WallClock.sleepUntil(run.startAtMicros() + at);
-      answers.add(ask(WallClock.micros()));
+    for (long at = period * caller / round.callers();
+        at < duration && !stopped.get();
+        at += period) {
+      WallClock.sleepUntil(round.startAtMicros() + at);
+      readResults.add(read(WallClock.micros()));
     }
   }
 
-  private Report.Answer ask(long askedMicros) throws InterruptedException {
-    marks.accept(new Report.Mark(run.cell().name(), "Asked", askedMicros, 0, 0, null));
-    long givesUpMicros = askedMicros + TimeUnit.MILLISECONDS.toMicros(run.patienceMillis());
+  private WorkerMessage.ReadResult read(long requestedMicros) throws InterruptedException {
+    timeline.accept(
+        new WorkerMessage.TimelineEvent(round.spec().name(), "Asked", requestedMicros, 0, 0, null));
+    long givesUpMicros = requestedMicros + TimeUnit.MILLISECONDS.toMicros(round.timeoutMillis());
     Leaderboard value = null;
     String error = null;
     try {
-      value = reading.read(run.cell(), () -> !stopped.get() && WallClock.micros() < givesUpMicros);
+      value = reader.read(round.spec(), () -> !stopped.get() && WallClock.micros() < givesUpMicros);
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
       error = e.getClass().getName();
     }
-    Report.Answer answer = answer(askedMicros, value, error);
-    marks.accept(
-        new Report.Mark(
-            run.cell().name(),
+    WorkerMessage.ReadResult answer = toResult(requestedMicros, value, error);
+    timeline.accept(
+        new WorkerMessage.TimelineEvent(
+            round.spec().name(),
             "Answered",
             answer.answeredMicros(),
-            askedMicros,
+            requestedMicros,
             answer.version(),
             error));
     return answer;
   }
 
-  private static Report.Answer answer(
-      long askedMicros, @Nullable Leaderboard value, @Nullable String error) {
-    return new Report.Answer(
-        askedMicros,
+  private static WorkerMessage.ReadResult toResult(
+      long requestedMicros, @Nullable Leaderboard value, @Nullable String error) {
+    return new WorkerMessage.ReadResult(
+        requestedMicros,
         WallClock.micros(),
         value == null ? 0 : value.version(),
         value == null ? 0 : value.loadStartMicros(),

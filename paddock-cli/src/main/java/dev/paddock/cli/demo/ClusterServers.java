@@ -13,17 +13,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A Redis Cluster that supports slot migration and failover experiments. */
-final class ClusterServers implements OwnServers.WithStandIns, OwnServers.WithSlots {
+final class ClusterServers implements LocalServers.WithFailover, LocalServers.WithSlots {
   private final RedisClusterProcess cluster;
-  private @Nullable String orphan;
-  private @Nullable RedisServerProcess target;
+  private @Nullable String keyOfKilledMaster;
+  private @Nullable RedisServerProcess migrationTarget;
 
   private ClusterServers(RedisClusterProcess cluster) {
     this.cluster = cluster;
   }
 
   static ClusterServers start() {
-    return new ClusterServers(OwnServers.attempt(() -> RedisClusterProcess.start()));
+    return new ClusterServers(LocalServers.wrapFailures(() -> RedisClusterProcess.start()));
   }
 
   @Override
@@ -38,21 +38,22 @@ final class ClusterServers implements OwnServers.WithStandIns, OwnServers.WithSl
 
   @Override
   public String killMaster(String key) {
-    orphan = key;
-    return OwnServers.address(OwnServers.attempt(() -> cluster.killMasterOf(key.getBytes(UTF_8))));
+    keyOfKilledMaster = key;
+    return LocalServers.address(
+        LocalServers.wrapFailures(() -> cluster.killMasterOf(key.getBytes(UTF_8))));
   }
 
   @Override
-  public void awaitStandIn() {
-    String key = orphan;
+  public void awaitFailover() {
+    String key = keyOfKilledMaster;
     if (key != null) {
-      OwnServers.attempt(() -> cluster.awaitMaster(key.getBytes(UTF_8)));
+      LocalServers.wrapFailures(() -> cluster.awaitMaster(key.getBytes(UTF_8)));
     }
   }
 
   @Override
   public void restore() {
-    OwnServers.attempt(
+    LocalServers.wrapFailures(
         () -> {
           cluster.nodes().stream()
               .filter(each -> !each.isRunning())
@@ -64,12 +65,12 @@ final class ClusterServers implements OwnServers.WithStandIns, OwnServers.WithSl
 
   @Override
   public long moveSlot(String key) {
-    return OwnServers.attempt(
+    return LocalServers.wrapFailures(
         () -> {
           int slot = RedisClusterProcess.slotOf(key.getBytes(UTF_8));
           RedisServerProcess to = cluster.otherMaster(slot);
           RedisClusterProcess.SlotMigration migration = cluster.migrate(slot, to);
-          target = to;
+          migrationTarget = to;
           long startNanos = System.nanoTime();
           migration.begin();
           migration.moveAll();
@@ -80,8 +81,8 @@ final class ClusterServers implements OwnServers.WithStandIns, OwnServers.WithSl
   }
 
   @Override
-  public boolean arrived(String key) {
-    RedisServerProcess to = target;
+  public boolean isMigrated(String key) {
+    RedisServerProcess to = migrationTarget;
     return to != null && "1".equals(to.console().text("EXISTS", key));
   }
 

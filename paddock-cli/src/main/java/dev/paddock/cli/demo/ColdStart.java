@@ -24,13 +24,14 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   static final String NAME = "cold-start";
   static final int KEYS = 4000;
   static final int CALLERS = 50;
-  static final int LIMIT = 16;
+  static final int LOAD_LIMIT = 16;
   static final long LOAD_MILLIS = 20;
   static final long LEASE_MILLIS = 3000;
 
   enum Variant {
-    CONTROL(NAME + "-control", "the control: maxConcurrentLoads(" + LIMIT + ") in each process"),
-    LIMITED(NAME, "one loadLimit of " + LIMIT + " for all processes"),
+    CONTROL(
+        NAME + "-control", "the control: maxConcurrentLoads(" + LOAD_LIMIT + ") in each process"),
+    LIMITED(NAME, "one loadLimit of " + LOAD_LIMIT + " for all processes"),
     KILLED(
         NAME + "-killed",
         "the first loads hang, and the process with the most permits is killed (SIGKILL)");
@@ -45,7 +46,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   }
 
   /** Returns this experiment with a fleet of a fixed size. */
-  ColdStart with(int fleetSize) {
+  ColdStart withProcesses(int fleetSize) {
     return new ColdStart(variant, fleetSize);
   }
 
@@ -65,13 +66,13 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   }
 
   @Override
-  public Settings sizes(Settings given) {
+  public Settings effectiveSettings(Settings given) {
     return given.withFixedSizes(
         processes == null ? given.processes() : processes, CALLERS, LOAD_MILLIS, LEASE_MILLIS);
   }
 
   @Override
-  public boolean hasFixedSizes() {
+  public boolean hasFixedSettings() {
     return true;
   }
 
@@ -81,13 +82,17 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   }
 
   @Override
-  public String expected(Settings settings) {
-    String limited = "at most " + LIMIT + " concurrent loads, and no process starves; target: ";
+  public String expectedOutcome(Settings settings) {
+    String limited =
+        "at most " + LOAD_LIMIT + " concurrent loads, and no process starves; target: ";
     return switch (variant) {
       case CONTROL ->
-          "more than " + LIMIT + " concurrent loads, up to " + LIMIT * settings.processes();
-      case LIMITED -> limited + ColdStartFigures.THROUGHPUT_TARGET;
-      case KILLED -> limited + ColdStartFigures.RETURN_TARGET;
+          "more than "
+              + LOAD_LIMIT
+              + " concurrent loads, up to "
+              + LOAD_LIMIT * settings.processes();
+      case LIMITED -> limited + ColdStartStats.THROUGHPUT_TARGET;
+      case KILLED -> limited + ColdStartStats.PERMIT_REUSE_TARGET;
     };
   }
 
@@ -103,47 +108,49 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    Settings settings = stage.settings();
-    Cell cell = stage.cell(name() + "-" + settings.processes());
-    int reads = (KEYS + settings.allCallers() - 1) / settings.allCallers();
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    Settings settings = context.settings();
+    CacheSpec spec = context.cacheSpec(name() + "-" + settings.processes());
+    int reads = (KEYS + settings.totalCallers() - 1) / settings.totalCallers();
     if (variant == Variant.KILLED) {
-      stage.loadsAreHeld();
+      context.blockLoads();
     } else {
-      stage.loadsAreUsual();
+      context.useNormalLoads();
     }
-    stage.stopCountingCommands();
-    Round round = stage.askRepeatedly(strategy(), cell, reads);
-    Kill kill = variant == Variant.KILLED ? kill(stage, cell, round) : null;
+    context.stopCountingCommands();
+    Round round = context.readRepeatedly(strategy(), spec, reads);
+    Kill kill = variant == Variant.KILLED ? kill(context, spec, round) : null;
     Round.Result result = round.await();
 
-    List<Load> loads = kill == null ? stage.loads(cell) : stage.loads(cell, kill.deadMicros());
+    List<Load> loads = kill == null ? context.loads(spec) : context.loads(spec, kill.deadMicros());
     List<Load> ofSurvivors = new ArrayList<>(loads);
     ofSurvivors.removeIf(load -> kill != null && load.process() == kill.process());
     int survivors = settings.processes() - (kill == null ? 0 : 1);
-    ColdStartFigures figures =
-        ColdStartFigures.of(variant, ofSurvivors, survivors, kill == null ? null : kill.permits());
-    int unanswered = survivors * settings.callers() * reads - Measures.withValue(result.answers());
-    return Finding.of(
+    ColdStartStats stats =
+        ColdStartStats.of(variant, ofSurvivors, survivors, kill == null ? null : kill.permits());
+    int unanswered =
+        survivors * settings.callers() * reads - Statistics.countWithValue(result.readResults());
+    return RunResult.of(
             loads,
-            result.answers(),
-            Measures.loadedBefore(result.answers(), round.startAtMicros()),
+            result.readResults(),
+            Statistics.countLoadedBefore(result.readResults(), round.startAtMicros()),
             null,
             result.longestStallMillis(),
-            judge(loads, unanswered, figures))
-        .with(figures);
+            evaluate(loads, unanswered, stats))
+        .with(stats);
   }
 
-  private record Kill(int process, long deadMicros, ColdStartFigures.Permits permits) {}
+  private record Kill(int process, long deadMicros, ColdStartStats.Permits permits) {}
 
   /**
    * Kills the process with the most permits and measures how soon they are reused. Blocked loads
    * hold every permit, so each new load proves that one was freed.
    */
-  private static Kill kill(Stage stage, Cell cell, Round round) throws InterruptedException {
-    stage.awaitBegin(cell, LIMIT);
-    round.awaitAllAsked();
-    List<Load> hanging = stage.loads(cell);
+  private static Kill kill(ExperimentContext context, CacheSpec spec, Round round)
+      throws InterruptedException {
+    context.awaitLoadStart(spec, LOAD_LIMIT);
+    round.awaitReadsStarted();
+    List<Load> hanging = context.loads(spec);
     Map<Integer, Long> byProcess =
         hanging.stream().collect(Collectors.groupingBy(Load::process, Collectors.counting()));
     Map.Entry<Integer, Long> most =
@@ -152,25 +159,25 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     int permits = most.getValue().intValue();
 
     long killedMicros = WallClock.micros();
-    stage.worker(victim).kill();
+    context.worker(victim).kill();
     long deadMicros = WallClock.micros();
-    round.without(victim);
-    long backMicros = stage.awaitBegin(cell, LIMIT + permits).beganMicros();
-    stage.letGo();
+    round.excludeProcess(victim);
+    long backMicros = context.awaitLoadStart(spec, LOAD_LIMIT + permits).beganMicros();
+    context.unblockLoads();
     long millis = TimeUnit.MICROSECONDS.toMillis(backMicros - killedMicros);
-    return new Kill(victim, deadMicros, new ColdStartFigures.Permits(permits, millis));
+    return new Kill(victim, deadMicros, new ColdStartStats.Permits(permits, millis));
   }
 
   /**
    * Checks the conditions that must hold on any machine. A missed timing target does not fail the
    * run.
    */
-  Verdict judge(List<Load> loads, int unanswered, ColdStartFigures figures) {
-    int most = Measures.mostAtOnce(loads);
+  Verdict evaluate(List<Load> loads, int unanswered, ColdStartStats stats) {
+    int most = Statistics.peakConcurrency(loads);
     boolean met =
         variant == Variant.CONTROL
-            ? most > LIMIT && Measures.mostAtOnceInOneProcess(loads) <= LIMIT
-            : most <= LIMIT && figures.leastSharePercent() > 0;
+            ? most > LOAD_LIMIT && Statistics.peakConcurrencyPerProcess(loads) <= LOAD_LIMIT
+            : most <= LOAD_LIMIT && stats.leastSharePercent() > 0;
     return new Verdict(
         met && unanswered == 0,
         unanswered == 0,
@@ -179,6 +186,6 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
             + most
             + " concurrent; "
             + (unanswered == 0 ? "" : unanswered + " reads got no value; ")
-            + figures.describe());
+            + stats.describe());
   }
 }

@@ -22,79 +22,84 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs experiments in sequence and always cleans up, even after Ctrl-C. */
 final class Demo implements AutoCloseable {
-  private static final Duration START_LIMIT = Duration.ofMinutes(2);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(2);
 
   /** The timeline event that starts a run. The lab discards earlier events. */
-  static final String BEGUN = "Begun";
+  static final String RUN_STARTED = "Begun";
 
-  /** The maximum number of attempts in {@link #runUnlessStalled}. */
-  private static final int RUNS_MAX = 5;
+  /** The maximum number of attempts in {@link #runWithStallRetries}. */
+  private static final int MAX_ATTEMPTS = 5;
 
   private volatile Settings settings;
-  private final Duration limit;
+  private final Duration timeout;
   private final PrintStream progress;
   private final Journal journal;
   private final String prefix = "paddock-demo:" + Long.toString(WallClock.micros(), 36) + ":";
-  private final ReentrantLock closing = new ReentrantLock();
+  private final ReentrantLock closeLock = new ReentrantLock();
   private final Deque<AutoCloseable> toClose = new ArrayDeque<>();
-  private final Thread atExit = new Thread(this::closeAtExit, "paddock-demo-exit");
-  private final Redis redis;
-  private final @Nullable OwnServers servers;
-  private final @Nullable CommandMeter meter;
-  private final Fleet fleet;
-  private volatile @Nullable Fleet toKill;
+  private final Thread shutdownHook = new Thread(this::closeAtExit, "paddock-demo-exit");
+  private final RedisConnection redis;
+  private final @Nullable LocalServers servers;
+  private final @Nullable CommandCounter commandCounter;
+  private final WorkerPool pool;
+  private volatile @Nullable WorkerPool poolToKill;
   private List<WarmUp> warmUps = List.of();
 
   /** Counts runs, to give each a unique cache name. */
-  private int runs;
+  private int runCount;
 
-  Demo(Settings settings, Duration limit, PrintStream progress) {
-    this(settings, limit, progress, new Journal(), false);
+  Demo(Settings settings, Duration timeout, PrintStream progress) {
+    this(settings, timeout, progress, new Journal(), false);
   }
 
   /**
    * Connects to Redis, first starting it unless the user supplied a URI.
    *
-   * @param limit the time after which an experiment is aborted and fails
-   * @param clock whether to start a server with an adjustable clock
+   * @param timeout the time after which an experiment is aborted and fails
+   * @param adjustableClock whether to start a server with an adjustable clock
    */
-  Demo(Settings settings, Duration limit, PrintStream progress, Journal journal, boolean clock) {
+  Demo(
+      Settings settings,
+      Duration timeout,
+      PrintStream progress,
+      Journal journal,
+      boolean adjustableClock) {
     this.settings = settings;
     this.journal = journal;
-    this.limit = limit;
+    this.timeout = timeout;
     this.progress = progress;
-    Runtime.getRuntime().addShutdownHook(atExit);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     try {
-      String theirs = settings.redisUri();
-      servers = theirs == null ? closeLater(startServers(clock)) : null;
-      String uri = servers == null ? String.valueOf(theirs) : servers.uri();
+      String userUri = settings.redisUri();
+      servers = userUri == null ? closeLater(startServers(adjustableClock)) : null;
+      String uri = servers == null ? String.valueOf(userUri) : servers.uri();
       if (servers == null) {
-        RedisAddress.check(uri);
+        RedisAddress.checkConnection(uri);
       } else {
-        RedisAddress.awaitOwn(uri, START_LIMIT);
+        RedisAddress.awaitLocalServer(uri, STARTUP_TIMEOUT);
       }
-      redis = closeLater(Redis.connect(uri));
+      redis = closeLater(RedisConnection.connect(uri));
       if (servers == null) {
         closeLater(this::removeKeys);
       }
-      meter = openMeter();
+      commandCounter = openCommandCounter();
       List<Long> pids = servers == null ? List.of() : servers.pids();
-      fleet = closeLater(new Fleet(journal, progress, uri, prefix, pids));
-      toKill = fleet;
+      pool = closeLater(new WorkerPool(journal, progress, uri, prefix, pids));
+      poolToKill = pool;
     } catch (RuntimeException e) {
       close();
       throw e;
     }
   }
 
-  private OwnServers startServers(boolean clock) {
+  private LocalServers startServers(boolean adjustableClock) {
     Topology topology = settings.topology();
     progress.println(
         topology == Topology.STANDALONE
             ? "Starting Redis."
             : "Starting Redis: " + topology.description() + ".");
     try {
-      return clock ? OwnServers.startWithClock() : OwnServers.start(topology);
+      return adjustableClock ? LocalServers.startWithClock() : LocalServers.start(topology);
     } catch (DemoException e) {
       throw new DemoException(
           "Redis can't be started (use an existing one with --redis URI): " + e.getMessage(), e);
@@ -102,18 +107,18 @@ final class Demo implements AutoCloseable {
   }
 
   private <T extends AutoCloseable> T closeLater(T resource) {
-    closing.lock();
+    closeLock.lock();
     try {
       toClose.push(resource);
     } finally {
-      closing.unlock();
+      closeLock.unlock();
     }
     return resource;
   }
 
-  private @Nullable CommandMeter openMeter() {
+  private @Nullable CommandCounter openCommandCounter() {
     try {
-      return closeLater(CommandMeter.open(redis, servers != null, prefix));
+      return closeLater(CommandCounter.open(redis, servers != null, prefix));
     } catch (DemoException | RedisException e) {
       progress.println("Redis commands are not counted: " + e.getMessage());
       return null;
@@ -122,7 +127,7 @@ final class Demo implements AutoCloseable {
 
   /** Returns the Redis version, followed by the topology unless it is a single server. */
   String redisVersion() {
-    String arrangement =
+    String topology =
         servers != null
             ? settings.topology() == Topology.STANDALONE ? "" : settings.topology().description()
             : switch (redis.kind()) {
@@ -130,20 +135,20 @@ final class Demo implements AutoCloseable {
               case SENTINEL -> "a Sentinel-managed primary";
               case CLUSTER -> "a cluster";
             };
-    return redis.version() + (arrangement.isEmpty() ? "" : " (" + arrangement + ")");
+    return redis.version() + (topology.isEmpty() ? "" : " (" + topology + ")");
   }
 
   /** Runs one experiment, reusing the servers and workers. The topology must not change. */
   Row run(Experiment experiment, Settings sizes) throws IOException, InterruptedException {
-    resize(experiment.sizes(sizes));
-    runs++;
+    resize(experiment.effectiveSettings(sizes));
+    runCount++;
     warmUps = WarmUp.of(List.of(experiment), settings);
     return repeat(experiment);
   }
 
   private void resize(Settings sizes) {
     settings = sizes;
-    fleet.shrink(sizes.processes());
+    pool.shrinkTo(sizes.processes());
   }
 
   List<Row> run(List<Experiment> experiments) throws IOException, InterruptedException {
@@ -151,10 +156,10 @@ final class Demo implements AutoCloseable {
     Settings given = settings;
     warmUps = WarmUp.of(experiments, settings);
     progress.printf("Starting %d processes.%n", settings.processes());
-    fillFleet();
+    startMissingWorkers();
     for (int i = 0; i < experiments.size(); i++) {
       Experiment experiment = experiments.get(i);
-      resize(experiment.sizes(given));
+      resize(experiment.effectiveSettings(given));
       progress.printf("[%d/%d] %s ", i + 1, experiments.size(), experiment.name());
       progress.flush();
       long startNanos = System.nanoTime();
@@ -171,59 +176,59 @@ final class Demo implements AutoCloseable {
 
   private Row repeat(Experiment experiment) throws IOException, InterruptedException {
     int met = 0;
-    Finding shown = null;
+    RunResult shown = null;
     for (int n = 1; n <= settings.repeat(); n++) {
-      Finding finding = runUnlessStalled(experiment, runs + n);
+      RunResult runResult = runWithStallRetries(experiment, runCount + n);
       if (settings.repeat() > 1) {
-        progress.print(finding.verdict().met() ? "." : "!");
+        progress.print(runResult.verdict().met() ? "." : "!");
         progress.flush();
       }
-      if (finding.verdict().met()) {
+      if (runResult.verdict().met()) {
         met++;
       }
-      if (shown == null || severity(finding) > severity(shown) || severity(shown) == 0) {
-        shown = finding;
+      if (shown == null || severity(runResult) > severity(shown) || severity(shown) == 0) {
+        shown = runResult;
       }
     }
     if (shown == null) {
       throw new IllegalArgumentException("nothing was run");
     }
-    return row(experiment, shown, met);
+    return toRow(experiment, shown, met);
   }
 
   /**
    * Ranks repeated runs so that the report shows the first failure, or else the first missed
    * target, or else the last run.
    */
-  private static int severity(Finding finding) {
-    ColdStartFigures figures = finding.coldStart();
-    return !finding.verdict().met() ? 2 : figures != null && figures.missedTarget() != null ? 1 : 0;
+  private static int severity(RunResult runResult) {
+    ColdStartStats stats = runResult.coldStart();
+    return !runResult.verdict().met() ? 2 : stats != null && stats.missedTarget() != null ? 1 : 0;
   }
 
-  private Row row(Experiment experiment, Finding finding, int met) {
-    String observed = finding.verdict().observed();
+  private Row toRow(Experiment experiment, RunResult runResult, int met) {
+    String observed = runResult.verdict().observed();
     if (settings.repeat() > 1) {
       observed =
           met
               + " of "
               + settings.repeat()
               + " times as expected; "
-              + List.of("last: ", "first miss: ", "first failure: ").get(severity(finding))
+              + List.of("last: ", "first miss: ", "first failure: ").get(severity(runResult))
               + observed;
     }
     return new Row(
         experiment.name(),
         settings.processes(),
-        settings.allCallers(),
-        finding.loads(),
-        finding.mostAtOnce(),
-        finding.staleAnswers(),
-        finding.waits(),
-        finding.redisCommands(),
-        experiment.expected(settings),
+        settings.totalCallers(),
+        runResult.loads(),
+        runResult.peakConcurrency(),
+        runResult.staleAnswers(),
+        runResult.waits(),
+        runResult.redisCommands(),
+        experiment.expectedOutcome(settings),
         observed,
-        finding.verdict().met(),
-        finding.coldStart());
+        runResult.verdict().met(),
+        runResult.coldStart());
   }
 
   /**
@@ -231,67 +236,68 @@ final class Demo implements AutoCloseable {
    * rightly loses its lease, and late callers find the value already loaded, so such a run proves
    * nothing.
    */
-  private Finding runUnlessStalled(Experiment experiment, int repetition)
+  private RunResult runWithStallRetries(Experiment experiment, int repetition)
       throws IOException, InterruptedException {
-    Finding finding = runOnce(experiment, "-" + repetition);
+    RunResult runResult = runOnce(experiment, "-" + repetition);
     int run = 1;
-    while (run < RUNS_MAX && isSpoilt(finding)) {
-      progress.printf("(%d ms stall) ", finding.longestStallMillis());
-      finding = runOnce(experiment, "-" + repetition + "-" + run);
+    while (run < MAX_ATTEMPTS && isInconclusive(runResult)) {
+      progress.printf("(%d ms stall) ", runResult.longestStallMillis());
+      runResult = runOnce(experiment, "-" + repetition + "-" + run);
       run++;
     }
     return run == 1
-        ? finding
-        : finding.with(
-            isSpoilt(finding)
-                ? Verdicts.allHeldUp(run, finding.longestStallMillis())
-                : Verdicts.heldUpBefore(run));
+        ? runResult
+        : runResult.with(
+            isInconclusive(runResult)
+                ? Verdicts.inconclusiveRemark(run, runResult.longestStallMillis())
+                : Verdicts.retriedRemark(run));
   }
 
-  private boolean isSpoilt(Finding finding) {
-    return !finding.verdict().met()
-        && finding.verdict().excusable()
-        && finding.longestStallMillis() > settings.leaseMillis() / 3;
+  private boolean isInconclusive(RunResult runResult) {
+    return !runResult.verdict().met()
+        && runResult.verdict().explainedByStall()
+        && runResult.longestStallMillis() > settings.leaseMillis() / 3;
   }
 
-  private Finding runOnce(Experiment experiment, String suffix)
+  private RunResult runOnce(Experiment experiment, String suffix)
       throws IOException, InterruptedException {
     try {
       if (!experiment.strategies().isEmpty()) {
-        fillFleet();
+        startMissingWorkers();
       }
-      journal.begin(experiment.name(), limit.plusMillis(settings.longestQueueMillis()));
-      journal.mark(Journal.COORDINATOR, "", BEGUN, experiment.name());
+      journal.reset(experiment.name(), timeout.plusMillis(settings.longestQueueMillis()));
+      journal.addToTimeline(Journal.COORDINATOR, "", RUN_STARTED, experiment.name());
       return experiment.run(
-          new Stage(settings, fleet, journal, redis.commands(), servers, prefix, meter, suffix));
+          new ExperimentContext(
+              settings, pool, journal, redis.commands(), servers, prefix, commandCounter, suffix));
     } catch (DemoException | RedisException e) {
       // Lettuce turns an interrupt into an exception of its own.
-      if (Thread.interrupted() || Shutdown.comesSoon()) {
+      if (Thread.interrupted() || Shutdown.isImminent()) {
         throw new InterruptedException("the demo is shutting down");
       }
       // The workers are in an unknown state, so replace them.
-      fleet.destroy();
-      return Finding.none(String.valueOf(e.getMessage()));
+      pool.destroy();
+      return RunResult.aborted(String.valueOf(e.getMessage()));
     }
   }
 
-  private void fillFleet() throws IOException, InterruptedException {
-    journal.begin("process startup", START_LIMIT);
-    if (fleet.fill(settings.processes()).isEmpty()) {
+  private void startMissingWorkers() throws IOException, InterruptedException {
+    journal.reset("process startup", STARTUP_TIMEOUT);
+    if (pool.growTo(settings.processes()).isEmpty()) {
       return;
     }
-    Stage stage =
-        new Stage(
+    ExperimentContext context =
+        new ExperimentContext(
             settings,
-            fleet,
+            pool,
             journal,
             redis.commands(),
             servers,
             prefix,
             null,
             "-" + WallClock.micros());
-    journal.goOn("the warm-up", START_LIMIT);
-    stage.warmUp(warmUps);
+    journal.startPhase("the warm-up", STARTUP_TIMEOUT);
+    context.warmUp(warmUps);
   }
 
   private void removeKeys() {
@@ -308,13 +314,13 @@ final class Demo implements AutoCloseable {
 
   @Override
   public void close() {
-    if (Shutdown.isUnderWay()) {
+    if (Shutdown.isInProgress()) {
       // The shutdown hook does the cleanup.
       return;
     }
     closeAll();
     try {
-      Runtime.getRuntime().removeShutdownHook(atExit);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
       // Shutdown has begun, so the hook can no longer be removed.
       return;
@@ -326,7 +332,7 @@ final class Demo implements AutoCloseable {
    * the demo's own servers have their own shutdown hooks.
    */
   private void closeAtExit() {
-    Fleet workers = toKill;
+    WorkerPool workers = poolToKill;
     if (workers != null) {
       workers.kill();
     }
@@ -336,7 +342,7 @@ final class Demo implements AutoCloseable {
   }
 
   private void closeAll() {
-    closing.lock();
+    closeLock.lock();
     try {
       while (!toClose.isEmpty()) {
         AutoCloseable next = toClose.pop();
@@ -349,7 +355,7 @@ final class Demo implements AutoCloseable {
         }
       }
     } finally {
-      closing.unlock();
+      closeLock.unlock();
     }
   }
 }

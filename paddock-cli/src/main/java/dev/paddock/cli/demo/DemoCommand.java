@@ -8,7 +8,7 @@ import dev.paddock.StoreException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.process.Shutdown;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Durations;
 import io.lettuce.core.RedisException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -68,13 +68,13 @@ import picocli.CommandLine.Spec;
     sortOptions = false)
 public final class DemoCommand implements Callable<Integer> {
   private static final int MIN_CALLERS = 5;
-  private static final List<Integer> COLD_START_FLEETS = List.of(4, 8);
+  private static final List<Integer> COLD_START_PROCESS_COUNTS = List.of(4, 8);
 
   /** The time allowed for everything but loads, enough for a very busy machine. */
-  private static final Duration BESIDES_LOADS = Duration.ofSeconds(60);
+  private static final Duration BASE_TIMEOUT = Duration.ofSeconds(60);
 
   /** No experiment takes as long as this many consecutive loads. */
-  private static final int LOADS_LONG = 30;
+  private static final int TIMEOUT_IN_LOADS = 30;
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -126,7 +126,7 @@ public final class DemoCommand implements Callable<Integer> {
               + " include their controls. cold-start selects all three cold starts, with 4 and 8"
               + " processes unless --processes is given",
       completionCandidates = ExperimentNames.class)
-  private List<String> only = new ArrayList<>();
+  private List<String> selectedNames = new ArrayList<>();
 
   @Option(
       names = "--repeat",
@@ -167,26 +167,26 @@ public final class DemoCommand implements Callable<Integer> {
   public Integer call() {
     Settings settings = settings();
     List<Experiment> experiments = experiments();
-    tellWhatIsLeftOut();
-    return run(settings, experiments, limit(settings), json, verbose, System.out, System.err);
+    printSkipped();
+    return run(settings, experiments, timeout(settings), json, verbose, System.out, System.err);
   }
 
   /** Lists the fault experiments that are skipped on a user-supplied Sentinel group or cluster. */
-  private void tellWhatIsLeftOut() {
-    if (redis == null || !only.isEmpty() || !RedisAddress.isOfSeveral(redis)) {
+  private void printSkipped() {
+    if (redis == null || !selectedNames.isEmpty() || !RedisAddress.isMultiNode(redis)) {
       return;
     }
-    List<Experiment> possible = Catalogue.on(null);
-    for (Experiment each : Catalogue.all()) {
+    List<Experiment> possible = Experiments.supportedOn(null);
+    for (Experiment each : Experiments.all()) {
       if (!possible.contains(each)) {
-        System.err.println("Left out: " + each.name() + " " + needs(each) + ".");
+        System.err.println("Left out: " + each.name() + " " + requiredTopologyMessage(each) + ".");
       }
     }
   }
 
   /** Returns the time after which an experiment is aborted. */
-  static Duration limit(Settings settings) {
-    return BESIDES_LOADS.plusMillis(LOADS_LONG * settings.loadMillis());
+  static Duration timeout(Settings settings) {
+    return BASE_TIMEOUT.plusMillis(TIMEOUT_IN_LOADS * settings.loadMillis());
   }
 
   /** Runs the experiments, prints the report to {@code out}, and returns the exit code. */
@@ -205,22 +205,22 @@ public final class DemoCommand implements Callable<Integer> {
       out.print(
           json
               ? Json.write(report) + "\n"
-              : Table.draw(settings, version, experiments, report.experiments(), verbose));
+              : Table.render(settings, version, experiments, report.experiments(), verbose));
       out.flush();
     } catch (StoreException | RedisException e) {
-      return giveUp(progress, "Redis can't be used: " + e.getMessage());
+      return reportFailure(progress, "Redis can't be used: " + e.getMessage());
     } catch (InterruptedException e) {
       // After Ctrl-C, the shutdown hook cleans up.
       Thread.currentThread().interrupt();
       return 1;
     } catch (DemoException | IOException e) {
-      return giveUp(progress, "The demo can't run: " + e.getMessage());
+      return reportFailure(progress, "The demo can't run: " + e.getMessage());
     }
     return report.met() ? 0 : 1;
   }
 
-  private static int giveUp(PrintStream progress, String why) {
-    if (!Shutdown.comesSoon()) {
+  private static int reportFailure(PrintStream progress, String why) {
+    if (!Shutdown.isImminent()) {
       progress.println(why);
     }
     return 1;
@@ -228,21 +228,21 @@ public final class DemoCommand implements Callable<Integer> {
 
   /** Validates the options and converts them to settings. */
   Settings settings() {
-    int processCount = number("--processes", processes, 2, 8);
-    int callerCount = number("--callers", callers, MIN_CALLERS, 200);
-    long loadMillis = millis("--load-time", loadTime, 100, 5000, "");
+    int processCount = parseInt("--processes", processes, 2, 8);
+    int callerCount = parseInt("--callers", callers, MIN_CALLERS, 200);
+    long loadMillis = parseMillis("--load-time", loadTime, 100, 5000, "");
     long leaseMillis =
         lease == null
             ? loadMillis * 3 / 4
-            : millis(
+            : parseMillis(
                 "--lease",
                 lease,
                 (loadMillis + 3) / 4,
                 loadMillis * 3 / 4,
                 " (a quarter to three quarters of the load time)");
-    int repeatCount = number("--repeat", repeat, 1, 100);
+    int repeatCount = parseInt("--repeat", repeat, 1, 100);
     if (redis != null && topology != null) {
-      throw refused(
+      throw usageError(
           "--topology and --redis are mutually exclusive: the first starts servers, the second uses yours");
     }
     return new Settings(
@@ -251,15 +251,15 @@ public final class DemoCommand implements Callable<Integer> {
         loadMillis,
         leaseMillis,
         repeatCount,
-        checkedUri(redis),
-        checkedTopology(),
-        number("--source-connections", sourceConnections, 0, Settings.SOURCE_CONNECTIONS_MAX));
+        validateUri(redis),
+        parseTopology(),
+        parseInt("--source-connections", sourceConnections, 0, Settings.SOURCE_CONNECTIONS_MAX));
   }
 
-  private Topology checkedTopology() {
+  private Topology parseTopology() {
     Topology found = topology == null ? Topology.STANDALONE : Topology.of(topology);
     if (found == null) {
-      throw refused(
+      throw usageError(
           "--topology: must be one of "
               + String.join(", ", Topology.options())
               + ", is \""
@@ -271,20 +271,20 @@ public final class DemoCommand implements Callable<Integer> {
 
   /** Validates {@code --only} and returns the selected experiments in catalog order. */
   List<Experiment> experiments() {
-    List<String> names = only.stream().map(String::strip).toList();
+    List<String> names = selectedNames.stream().map(String::strip).toList();
     for (String name : names) {
-      if (!Catalogue.names().contains(name)) {
-        throw refused(
+      if (!Experiments.names().contains(name)) {
+        throw usageError(
             "--only: there is no experiment \""
                 + name
                 + "\"; there are "
-                + String.join(", ", Catalogue.names()));
+                + String.join(", ", Experiments.names()));
       }
     }
-    List<Experiment> possible = Catalogue.on(redis == null ? checkedTopology() : null);
-    for (Experiment each : Catalogue.all()) {
+    List<Experiment> possible = Experiments.supportedOn(redis == null ? parseTopology() : null);
+    for (Experiment each : Experiments.all()) {
       if (names.contains(each.name()) && !possible.contains(each)) {
-        throw refused("--only: " + each.name() + " " + needs(each));
+        throw usageError("--only: " + each.name() + " " + requiredTopologyMessage(each));
       }
     }
     List<Experiment> chosen = new ArrayList<>();
@@ -302,12 +302,13 @@ public final class DemoCommand implements Callable<Integer> {
     if (spec != null && spec.commandLine().getParseResult().hasMatchedOption("--processes")) {
       chosen.addAll(coldStarts);
     } else {
-      COLD_START_FLEETS.forEach(size -> coldStarts.forEach(each -> chosen.add(each.with(size))));
+      COLD_START_PROCESS_COUNTS.forEach(
+          size -> coldStarts.forEach(each -> chosen.add(each.withProcesses(size))));
     }
     return chosen;
   }
 
-  private static String needs(Experiment experiment) {
+  private static String requiredTopologyMessage(Experiment experiment) {
     return "injects server faults, so it only runs on servers that the demo starts: use "
         + experiment.topologies().stream()
             .sorted()
@@ -315,7 +316,7 @@ public final class DemoCommand implements Callable<Integer> {
             .collect(Collectors.joining(" or "));
   }
 
-  private int number(String option, String text, int min, int max) {
+  private int parseInt(String option, String text, int min, int max) {
     try {
       int value = Integer.parseInt(text);
       if (value >= min && value <= max) {
@@ -324,17 +325,17 @@ public final class DemoCommand implements Callable<Integer> {
     } catch (NumberFormatException e) {
       // Reported below, like a number that is out of range.
     }
-    throw refused(
+    throw usageError(
         option + ": must be a whole number from " + min + " to " + max + ", is \"" + text + "\"");
   }
 
-  private long millis(String option, String text, long min, long max, String why) {
-    Duration duration = Spans.parse(text);
+  private long parseMillis(String option, String text, long min, long max, String why) {
+    Duration duration = Durations.parse(text);
     long value = duration == null ? -1 : duration.toMillis();
     if (value >= min && value <= max) {
       return value;
     }
-    throw refused(
+    throw usageError(
         option
             + ": must be a duration from "
             + min
@@ -351,18 +352,18 @@ public final class DemoCommand implements Callable<Integer> {
             + "\"");
   }
 
-  private @Nullable String checkedUri(@Nullable String uri) {
+  private @Nullable String validateUri(@Nullable String uri) {
     try {
       if (uri != null) {
         RedisAddress.parse(uri);
       }
       return uri;
     } catch (IllegalArgumentException e) {
-      throw refused("--redis: " + e.getMessage());
+      throw usageError("--redis: " + e.getMessage());
     }
   }
 
-  private ParameterException refused(String message) {
+  private ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }
@@ -381,7 +382,7 @@ public final class DemoCommand implements Callable<Integer> {
     private static final long serialVersionUID = 1;
 
     ExperimentNames() {
-      super(Catalogue.names());
+      super(Experiments.names());
     }
   }
 }

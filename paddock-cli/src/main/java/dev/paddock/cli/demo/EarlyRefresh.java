@@ -16,10 +16,11 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
   static final int READS_PER_SECOND = 25;
   static final long TIME_TO_LIVE_MILLIS = 3000;
   static final double REFRESH_AT = 0.75;
-  private static final int EXPIRIES = (int) (SECONDS * 1000L / TIME_TO_LIVE_MILLIS);
+  private static final int EXPECTED_EXPIRIES =
+      (int) (DURATION_SECONDS * 1000L / TIME_TO_LIVE_MILLIS);
 
   @Override
-  public String pair() {
+  public String baseName() {
     return "early-refresh";
   }
 
@@ -41,8 +42,8 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
   }
 
   @Override
-  public String expected(Settings settings) {
-    return EXPIRIES
+  public String expectedOutcome(Settings settings) {
+    return EXPECTED_EXPIRIES
         + " or more loads, one at a time; "
         + (control ? "callers wait at every expiry" : "no read misses, so nobody waits");
   }
@@ -53,38 +54,41 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    Cell cell = stage.cell(name());
-    stage.loadsAreUsual();
-    stage.countCommands();
-    stage.put(strategy(), cell);
-    Round.Result result = stage.askSteadily(strategy(), cell, 1000, SECONDS).await();
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    CacheSpec spec = context.cacheSpec(name());
+    context.useNormalLoads();
+    context.startCountingCommands();
+    context.put(strategy(), spec);
+    Round.Result result = context.readAtFixedRate(strategy(), spec, 1000, DURATION_SECONDS).await();
     // A refresh can outlast the read that started it.
-    stage.awaitFills(cell, stage.loads(cell).size());
-    List<Load> loads = stage.loads(cell);
-    return Finding.of(
+    context.awaitFills(spec, context.loads(spec).size());
+    List<Load> loads = context.loads(spec);
+    return RunResult.of(
         loads,
-        result.answers(),
+        result.readResults(),
         0,
-        stage.commands(),
+        context.commandCount(),
         result.longestStallMillis(),
-        judge(loads, result.answers(), result.events().getOrDefault("Miss", 0L)));
+        evaluate(loads, result.readResults(), result.events().getOrDefault("Miss", 0L)));
   }
 
-  Verdict judge(List<Load> loads, List<Report.Answer> answers, long misses) {
-    int most = Measures.mostAtOnce(loads);
-    int unanswered = answers.size() - Measures.withValue(answers);
+  Verdict evaluate(List<Load> loads, List<WorkerMessage.ReadResult> readResults, long misses) {
+    int most = Statistics.peakConcurrency(loads);
+    int unanswered = readResults.size() - Statistics.countWithValue(readResults);
     long slowestMicros =
-        answers.stream().mapToLong(a -> a.answeredMicros() - a.askedMicros()).max().orElse(0);
+        readResults.stream()
+            .mapToLong(a -> a.answeredMicros() - a.requestedMicros())
+            .max()
+            .orElse(0);
     boolean waitedAsExpected = control ? misses >= loads.size() : misses == 0;
     return new Verdict(
-        loads.size() >= EXPIRIES && most == 1 && waitedAsExpected && unanswered == 0,
+        loads.size() >= EXPECTED_EXPIRIES && most == 1 && waitedAsExpected && unanswered == 0,
         unanswered == 0,
         loads.size()
             + " loads, at most "
             + most
             + " concurrent; "
-            + answers.size()
+            + readResults.size()
             + " reads, "
             + (misses == 0 ? "and none" : "and some")
             + " had to wait for a load; "

@@ -18,7 +18,7 @@ interface Experiment {
   String summary();
 
   /** Describes the expected outcome. */
-  String expected(Settings settings);
+  String expectedOutcome(Settings settings);
 
   /**
    * Returns the supported topologies. Only experiments that support all of them run on a
@@ -36,10 +36,10 @@ interface Experiment {
    *
    * @throws DemoException if a step fails or times out
    */
-  Finding run(Stage stage) throws IOException, InterruptedException;
+  RunResult run(ExperimentContext context) throws IOException, InterruptedException;
 
   /** Returns whether the experiment ignores the chosen callers, load time and lease. */
-  default boolean hasFixedSizes() {
+  default boolean hasFixedSettings() {
     return false;
   }
 
@@ -49,16 +49,16 @@ interface Experiment {
   }
 
   /** Adapts the user's settings to this experiment. */
-  default Settings sizes(Settings given) {
-    return limitsSource() ? given : given.withUnlimitedSource();
+  default Settings effectiveSettings(Settings given) {
+    return usesConnectionLimit() ? given : given.withUnlimitedSource();
   }
 
   /**
    * Returns whether the limit on source connections applies. The other experiments look for
    * overlapping loads, which the limit would hide.
    */
-  default boolean limitsSource() {
-    return workload() == Workload.HERD;
+  default boolean usesConnectionLimit() {
+    return workload() == Workload.STAMPEDE;
   }
 
   /** Returns the workload, under whose heading the result is shown. */

@@ -29,7 +29,7 @@ final class FailingSource implements Experiment {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return "every caller gets the stale value or a clear error; one load per failure backoff of "
         + COOL_DOWN_MILLIS
         + " ms; fresh values after recovery";
@@ -41,57 +41,58 @@ final class FailingSource implements Experiment {
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    Settings settings = stage.settings();
-    stage.countCommands();
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    Settings settings = context.settings();
+    context.startCountingCommands();
 
-    Cell cold = stage.cell(name() + "-cold", 0, COOL_DOWN_MILLIS);
-    stage.loadsFail();
-    Round.Result failed = stage.askOnce(Strategy.PADDOCK_FRESH, cold).await();
-    stage.loadsAreUsual();
+    CacheSpec cold = context.cacheSpec(name() + "-cold", 0, COOL_DOWN_MILLIS);
+    context.failLoads();
+    Round.Result failed = context.readOnce(Strategy.PADDOCK_FRESH, cold).await();
+    context.useNormalLoads();
     awaitCoolDown();
-    Round.Result healed = stage.askOnce(Strategy.PADDOCK_FRESH, cold).await();
+    Round.Result healed = context.readOnce(Strategy.PADDOCK_FRESH, cold).await();
 
-    Cell warm = stage.cell(name() + "-stale", Cell.TIME_TO_LIVE_MILLIS, COOL_DOWN_MILLIS);
-    stage.loadsFail();
-    long staleVersion = stage.seedExpired(Strategy.PADDOCK_STALE, warm);
-    List<Report.Answer> meanwhile = new ArrayList<>();
+    CacheSpec warm =
+        context.cacheSpec(name() + "-stale", CacheSpec.TIME_TO_LIVE_MILLIS, COOL_DOWN_MILLIS);
+    context.failLoads();
+    long staleVersion = context.seedExpired(Strategy.PADDOCK_STALE, warm);
+    List<WorkerMessage.ReadResult> meanwhile = new ArrayList<>();
     long stall = Math.max(failed.longestStallMillis(), healed.longestStallMillis());
     do {
-      Round.Result result = stage.askOnce(Strategy.PADDOCK_STALE, warm).await();
-      meanwhile.addAll(result.answers());
+      Round.Result result = context.readOnce(Strategy.PADDOCK_STALE, warm).await();
+      meanwhile.addAll(result.readResults());
       stall = Math.max(stall, result.longestStallMillis());
-    } while (stage.loads(warm).size() < FAILED_LOADS);
-    stage.awaitEnd(warm, stage.loads(warm).get(FAILED_LOADS - 1).version());
-    stage.loadsAreUsual();
+    } while (context.loads(warm).size() < FAILED_LOADS);
+    context.awaitLoadEnd(warm, context.loads(warm).get(FAILED_LOADS - 1).version());
+    context.useNormalLoads();
     awaitCoolDown();
     // The first caller still gets the stale value, and triggers the refresh.
-    stage.askOnce(Strategy.PADDOCK_STALE, warm).await();
-    stage.awaitFills(warm, 1);
-    Round.Result fresh = stage.askOnce(Strategy.PADDOCK_STALE, warm).await();
-    @Nullable Long commands = stage.commands();
+    context.readOnce(Strategy.PADDOCK_STALE, warm).await();
+    context.awaitFills(warm, 1);
+    Round.Result fresh = context.readOnce(Strategy.PADDOCK_STALE, warm).await();
+    @Nullable Long commands = context.commandCount();
 
-    List<List<Load>> loads = List.of(stage.loads(cold), stage.loads(warm));
-    List<Report.Answer> answers = new ArrayList<>(failed.answers());
-    answers.addAll(healed.answers());
-    answers.addAll(meanwhile);
-    answers.addAll(fresh.answers());
+    List<List<Load>> loads = List.of(context.loads(cold), context.loads(warm));
+    List<WorkerMessage.ReadResult> readResults = new ArrayList<>(failed.readResults());
+    readResults.addAll(healed.readResults());
+    readResults.addAll(meanwhile);
+    readResults.addAll(fresh.readResults());
     int stale = (int) meanwhile.stream().filter(answer -> answer.version() == staleVersion).count();
     int recovered =
-        Measures.withValue(healed.answers())
+        Statistics.countWithValue(healed.readResults())
             + (int)
-                fresh.answers().stream()
+                fresh.readResults().stream()
                     .filter(a -> a.version() != 0 && a.version() != staleVersion)
                     .count();
-    return Finding.of(
+    return RunResult.of(
         loads.stream().flatMap(List::stream).toList(),
-        answers,
+        readResults,
         stale,
         commands,
         stall,
         Verdicts.paddockFailing(
-            settings.allCallers(),
-            failed.answers(),
+            settings.totalCallers(),
+            failed.readResults(),
             meanwhile.size(),
             stale,
             recovered,

@@ -25,7 +25,7 @@ final class InvalidatedInMidLoad implements Experiment {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return "no old value after invalidate returned: fill INVALIDATED, next one STORED; the recipe"
         + " serves old ones";
   }
@@ -36,54 +36,55 @@ final class InvalidatedInMidLoad implements Experiment {
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    Cell cell = stage.cell(name());
-    stage.loadsAreHeld();
-    stage.seedExpired(Strategy.PADDOCK_FRESH, cell);
-    stage.countCommands();
-    Round before = stage.askOnce(Strategy.PADDOCK_FRESH, cell);
-    Load old = stage.awaitBegin(cell, 1);
-    before.awaitAllAsked();
-    int other = (old.process() + 1) % stage.settings().processes();
-    stage.invalidate(other, Strategy.PADDOCK_FRESH, cell);
-    Round during = stage.askOnce(Strategy.PADDOCK_FRESH, cell);
-    during.awaitAllAsked();
-    stage.letGo(old.version());
-    stage.awaitBegin(cell, 2);
-    stage.letGo();
-    List<Report.Answer> answers = new ArrayList<>(before.await().answers());
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    CacheSpec spec = context.cacheSpec(name());
+    context.blockLoads();
+    context.seedExpired(Strategy.PADDOCK_FRESH, spec);
+    context.startCountingCommands();
+    Round before = context.readOnce(Strategy.PADDOCK_FRESH, spec);
+    Load old = context.awaitLoadStart(spec, 1);
+    before.awaitReadsStarted();
+    int other = (old.process() + 1) % context.settings().processes();
+    context.invalidate(other, Strategy.PADDOCK_FRESH, spec);
+    Round during = context.readOnce(Strategy.PADDOCK_FRESH, spec);
+    during.awaitReadsStarted();
+    context.unblockLoads(old.version());
+    context.awaitLoadStart(spec, 2);
+    context.unblockLoads();
+    List<WorkerMessage.ReadResult> readResults = new ArrayList<>(before.await().readResults());
     Round.Result result = during.await();
-    answers.addAll(result.answers());
-    List<String> fills = stage.awaitFills(cell, 2);
-    Round.Result after = stage.askOnce(Strategy.PADDOCK_FRESH, cell).await();
-    answers.addAll(after.answers());
-    @Nullable Long commands = stage.commands();
-    List<Load> loads = stage.loads(cell);
-    int outdated = Measures.outdated(answers, stage.invalidations(cell));
+    readResults.addAll(result.readResults());
+    List<String> fills = context.awaitFills(spec, 2);
+    Round.Result after = context.readOnce(Strategy.PADDOCK_FRESH, spec).await();
+    readResults.addAll(after.readResults());
+    @Nullable Long commands = context.commandCount();
+    List<Load> loads = context.loads(spec);
+    int outdated = Statistics.countOutdated(readResults, context.invalidations(spec));
 
-    Cell recipe = stage.cell(name() + "-recipe");
-    List<Report.Answer> recipeAnswers = runRecipe(stage, recipe);
-    return Finding.of(
+    CacheSpec recipe = context.cacheSpec(name() + "-recipe");
+    List<WorkerMessage.ReadResult> recipeAnswers = runRecipe(context, recipe);
+    return RunResult.of(
         loads,
-        answers,
+        readResults,
         outdated,
         commands,
         Math.max(result.longestStallMillis(), after.longestStallMillis()),
         Verdicts.paddockInvalidated(
             outdated,
-            answers.size(),
-            Measures.outdated(recipeAnswers, stage.invalidations(recipe)),
+            readResults.size(),
+            Statistics.countOutdated(recipeAnswers, context.invalidations(recipe)),
             recipeAnswers.size(),
             fills));
   }
 
-  private static List<Report.Answer> runRecipe(Stage stage, Cell cell) throws InterruptedException {
-    stage.loadsAreHeld();
-    Round before = stage.askOnce(Strategy.IN_PROCESS, cell);
-    stage.awaitBegin(cell, stage.settings().processes());
-    stage.invalidate(0, Strategy.IN_PROCESS, cell);
-    stage.letGo();
+  private static List<WorkerMessage.ReadResult> runRecipe(ExperimentContext context, CacheSpec spec)
+      throws InterruptedException {
+    context.blockLoads();
+    Round before = context.readOnce(Strategy.IN_PROCESS, spec);
+    context.awaitLoadStart(spec, context.settings().processes());
+    context.invalidate(0, Strategy.IN_PROCESS, spec);
+    context.unblockLoads();
     before.await();
-    return stage.askOnce(Strategy.IN_PROCESS, cell).await().answers();
+    return context.readOnce(Strategy.IN_PROCESS, spec).await().readResults();
   }
 }

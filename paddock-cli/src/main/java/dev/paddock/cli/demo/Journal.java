@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Journal {
   /** A message and the number of the process that sent it. */
-  record Entry(int process, Report report) {}
+  record Entry(int process, WorkerMessage message) {}
 
   /** The process number used for the coordinator's own events. */
   static final int COORDINATOR = -1;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private final Condition changedBesidesLoads = lock.newCondition();
+  private final Condition nonLoadEntryAdded = lock.newCondition();
   private final List<Entry> entries = new ArrayList<>();
   private final @Nullable Consumer<Entry> watcher;
   private long deadlineNanos = System.nanoTime();
-  private String activity = "";
-  private long limitSeconds;
+  private String currentPhase = "";
+  private long timeoutSeconds;
 
   Journal() {
     this(null);
@@ -45,23 +45,23 @@ final class Journal {
     this.watcher = watcher;
   }
 
-  /** Clears the journal and calls {@link #goOn}. */
-  void begin(String doing, Duration limit) {
+  /** Clears the journal and calls {@link #startPhase}. */
+  void reset(String phase, Duration limit) {
     lock.lock();
     try {
       entries.clear();
-      goOn(doing, limit);
+      startPhase(phase, limit);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Sets a new deadline for waits. {@code doing} names the phase in the timeout message. */
-  void goOn(String doing, Duration limit) {
+  /** Sets a new deadline for waits. {@code phase} names the phase in the timeout message. */
+  void startPhase(String phase, Duration limit) {
     lock.lock();
     try {
-      activity = doing;
-      limitSeconds = limit.toSeconds();
+      currentPhase = phase;
+      timeoutSeconds = limit.toSeconds();
       deadlineNanos = System.nanoTime() + limit.toNanos();
     } finally {
       lock.unlock();
@@ -78,31 +78,33 @@ final class Journal {
    * @param process the affected worker, or {@link #COORDINATOR}
    * @param lane the row of the timeline
    */
-  void mark(int process, String lane, String kind, @Nullable String detail) {
-    mark(process, lane, kind, WallClock.micros(), detail);
+  void addToTimeline(int process, String lane, String kind, @Nullable String detail) {
+    addToTimeline(process, lane, kind, WallClock.micros(), detail);
   }
 
-  void mark(int process, String lane, String kind, long atMicros, @Nullable String detail) {
+  void addToTimeline(
+      int process, String lane, String kind, long atMicros, @Nullable String detail) {
     if (isWatched()) {
-      add(process, new Report.Mark(lane, kind, atMicros, 0, 0, detail));
+      add(process, new WorkerMessage.TimelineEvent(lane, kind, atMicros, 0, 0, detail));
     }
   }
 
-  void add(int process, Report report) {
+  void add(int process, WorkerMessage message) {
     if (watcher != null) {
-      watcher.accept(new Entry(process, report));
+      watcher.accept(new Entry(process, message));
     }
-    if (report instanceof Report.Mark) {
+    if (message instanceof WorkerMessage.TimelineEvent) {
       // Timeline events are too frequent to keep, because waiters search the whole journal after
       // each entry.
       return;
     }
     lock.lock();
     try {
-      entries.add(new Entry(process, report));
+      entries.add(new Entry(process, message));
       changed.signalAll();
-      if (!(report instanceof Report.LoadBegan || report instanceof Report.LoadEnded)) {
-        changedBesidesLoads.signalAll();
+      if (!(message instanceof WorkerMessage.LoadBegan
+          || message instanceof WorkerMessage.LoadEnded)) {
+        nonLoadEntryAdded.signalAll();
       }
     } finally {
       lock.unlock();
@@ -119,9 +121,9 @@ final class Journal {
   }
 
   /** Returns the matching messages of one type, in order of arrival. */
-  <R extends Report> List<R> all(Class<R> type, Predicate<? super R> matching) {
+  <R extends WorkerMessage> List<R> findAll(Class<R> type, Predicate<? super R> matching) {
     return entries().stream()
-        .map(Entry::report)
+        .map(Entry::message)
         .filter(type::isInstance)
         .map(type::cast)
         .filter(matching)
@@ -139,9 +141,9 @@ final class Journal {
   }
 
   /** Like {@link #await}, but is not woken by load events, of which there can be thousands. */
-  <T> T awaitBesidesLoads(String what, Function<List<Entry>, @Nullable T> find)
+  <T> T awaitIgnoringLoads(String what, Function<List<Entry>, @Nullable T> find)
       throws InterruptedException {
-    return await(what, find, changedBesidesLoads);
+    return await(what, find, nonLoadEntryAdded);
   }
 
   private <T> T await(String what, Function<List<Entry>, @Nullable T> find, Condition wakeUp)
@@ -168,12 +170,12 @@ final class Journal {
   void checkProgress(String what) {
     lock.lock();
     try {
-      refuseTrouble(what);
+      throwIfWorkerFailed(what);
       if (deadlineNanos - System.nanoTime() <= 0) {
         throw new DemoException(
-            activity
+            currentPhase
                 + " timed out after "
-                + limitSeconds
+                + timeoutSeconds
                 + " s: still no "
                 + what
                 + "; try fewer --processes or --callers");
@@ -183,13 +185,13 @@ final class Journal {
     }
   }
 
-  private void refuseTrouble(String what) {
+  private void throwIfWorkerFailed(String what) {
     for (Entry entry : entries) {
-      if (entry.report() instanceof Report.Trouble trouble) {
+      if (entry.message() instanceof WorkerMessage.Failed trouble) {
         throw new DemoException(
             "process " + entry.process() + " failed before " + what + ": " + trouble.message());
       }
-      if (entry.report() instanceof Report.Gone) {
+      if (entry.message() instanceof WorkerMessage.Exited) {
         throw new DemoException("process " + entry.process() + " ended before " + what);
       }
     }

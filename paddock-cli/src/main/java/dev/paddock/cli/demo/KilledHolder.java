@@ -23,7 +23,7 @@ final class KilledHolder implements Experiment {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return "2 loads; all survivors answered within lease + load + polls, "
         + Verdicts.killedLimitMillis(settings)
         + " ms at most";
@@ -35,37 +35,37 @@ final class KilledHolder implements Experiment {
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    Settings settings = stage.settings();
-    Cell cell = stage.cell(name());
-    stage.loadsAreHeld();
-    stage.seedExpired(Strategy.PADDOCK_FRESH, cell);
-    stage.countCommands();
-    Round round = stage.askOnce(Strategy.PADDOCK_FRESH, cell);
-    int holder = stage.awaitBegin(cell, 1).process();
-    round.awaitAllAsked();
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    Settings settings = context.settings();
+    CacheSpec spec = context.cacheSpec(name());
+    context.blockLoads();
+    context.seedExpired(Strategy.PADDOCK_FRESH, spec);
+    context.startCountingCommands();
+    Round round = context.readOnce(Strategy.PADDOCK_FRESH, spec);
+    int holder = context.awaitLoadStart(spec, 1).process();
+    round.awaitReadsStarted();
     long killedMicros = WallClock.micros();
-    stage.worker(holder).kill();
-    round.without(holder);
-    stage.letGo();
+    context.worker(holder).kill();
+    round.excludeProcess(holder);
+    context.unblockLoads();
     Round.Result result = round.await();
-    @Nullable Long commands = stage.commands();
-    List<Load> loads = stage.loads(cell, killedMicros);
+    @Nullable Long commands = context.commandCount();
+    List<Load> loads = context.loads(spec, killedMicros);
     long lastMicros =
-        result.answers().stream()
-            .mapToLong(Report.Answer::answeredMicros)
+        result.readResults().stream()
+            .mapToLong(WorkerMessage.ReadResult::answeredMicros)
             .max()
             .orElse(killedMicros);
-    return Finding.of(
+    return RunResult.of(
         loads,
-        result.answers(),
-        Measures.loadedBefore(result.answers(), round.startAtMicros()),
+        result.readResults(),
+        Statistics.countLoadedBefore(result.readResults(), round.startAtMicros()),
         commands,
         result.longestStallMillis(),
         Verdicts.paddockKilled(
-            settings.allCallers() - settings.callers(),
+            settings.totalCallers() - settings.callers(),
             loads,
-            result.answers(),
+            result.readResults(),
             TimeUnit.MICROSECONDS.toMillis(lastMicros - killedMicros),
             Verdicts.killedLimitMillis(settings)));
   }

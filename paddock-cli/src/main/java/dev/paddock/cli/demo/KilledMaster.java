@@ -27,7 +27,7 @@ final class KilledMaster implements Experiment {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return "all callers answered; 1 load at a time per process during the outage; 1 load"
         + " in total after recovery and an invalidation";
   }
@@ -43,50 +43,50 @@ final class KilledMaster implements Experiment {
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    OwnServers.WithStandIns servers = stage.serversWithStandIns();
-    Cell cell = stage.cell(name());
-    stage.loadsAreHeld();
-    stage.seedExpired(Strategy.PADDOCK_FRESH, cell);
-    stage.countCommands();
-    Round round = stage.askOnce(Strategy.PADDOCK_FRESH, cell);
-    stage.awaitBegin(cell, 1);
-    round.awaitAllAsked();
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    LocalServers.WithFailover servers = context.serversWithFailover();
+    CacheSpec spec = context.cacheSpec(name());
+    context.blockLoads();
+    context.seedExpired(Strategy.PADDOCK_FRESH, spec);
+    context.startCountingCommands();
+    Round round = context.readOnce(Strategy.PADDOCK_FRESH, spec);
+    context.awaitLoadStart(spec, 1);
+    round.awaitReadsStarted();
     try {
-      String killed = servers.killMaster(stage.valueKey(cell));
-      stage.mark(Stage.SERVERS, "Killed", "master " + killed);
-      servers.awaitStandIn();
-      stage.mark(Stage.SERVERS, "Promoted", "a replica was promoted");
+      String killed = servers.killMaster(context.valueKey(spec));
+      context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "master " + killed);
+      servers.awaitFailover();
+      context.addToTimeline(ExperimentContext.SERVERS_ROW, "Promoted", "a replica was promoted");
       long replacedMicros = WallClock.micros();
-      stage.awaitContact(cell);
+      context.awaitReconnect(spec);
       long awayMillis = TimeUnit.MICROSECONDS.toMillis(WallClock.micros() - replacedMicros);
-      stage.letGo();
+      context.unblockLoads();
       Round.Result during = round.await();
-      List<Load> loads = stage.loads(cell);
-      stage.loadsAreUsual();
-      stage.invalidate(0, Strategy.PADDOCK_FRESH, cell);
-      Round.Result after = stage.askOnce(Strategy.PADDOCK_FRESH, cell).await();
-      @Nullable Long commands = stage.commandsWithout(killed);
-      List<Load> all = stage.loads(cell);
-      List<Report.Answer> answers = new ArrayList<>(during.answers());
-      answers.addAll(after.answers());
-      int outdated = Measures.outdated(answers, stage.invalidations(cell));
-      return Finding.of(
+      List<Load> loads = context.loads(spec);
+      context.useNormalLoads();
+      context.invalidate(0, Strategy.PADDOCK_FRESH, spec);
+      Round.Result after = context.readOnce(Strategy.PADDOCK_FRESH, spec).await();
+      @Nullable Long commands = context.commandCountAfterKill(killed);
+      List<Load> all = context.loads(spec);
+      List<WorkerMessage.ReadResult> readResults = new ArrayList<>(during.readResults());
+      readResults.addAll(after.readResults());
+      int outdated = Statistics.countOutdated(readResults, context.invalidations(spec));
+      return RunResult.of(
           all,
-          answers,
+          readResults,
           outdated,
           commands,
           after.longestStallMillis(),
           Verdicts.paddockFailover(
-              stage.settings().allCallers(),
+              context.settings().totalCallers(),
               loads,
-              during.answers(),
+              during.readResults(),
               all.size() - loads.size(),
-              after.answers(),
+              after.readResults(),
               outdated,
               awayMillis));
     } finally {
-      stage.restore(servers);
+      context.restore(servers);
     }
   }
 }

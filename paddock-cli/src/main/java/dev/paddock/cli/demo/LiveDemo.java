@@ -37,20 +37,20 @@ import org.jspecify.annotations.Nullable;
  * <p>The next run reuses the servers and workers if it needs the same topology. Not thread-safe.
  */
 public final class LiveDemo implements AutoCloseable {
-  private final PrintStream progress = new PrintStream(new Lines(), true, UTF_8);
-  private final ReentrantLock telling = new ReentrantLock();
-  private @Nullable Consumer<String> ear;
-  private boolean begun;
+  private final PrintStream progress = new PrintStream(new ProgressStream(), true, UTF_8);
+  private final ReentrantLock listenerLock = new ReentrantLock();
+  private @Nullable Consumer<String> currentListener;
+  private boolean runStarted;
   private @Nullable Demo demo;
   private @Nullable Topology topology;
-  private boolean clock;
+  private boolean adjustableClock;
 
   /** Returns the available experiments as a JSON array. */
-  public static String catalogue() {
-    List<Entry> entries = new ArrayList<>();
-    for (Experiment each : Catalogue.all()) {
+  public static String experimentsJson() {
+    List<ExperimentInfo> entries = new ArrayList<>();
+    for (Experiment each : Experiments.all()) {
       entries.add(
-          new Entry(
+          new ExperimentInfo(
               each.name(),
               each.summary(),
               each.topologies().stream().sorted().map(Topology::option).toList(),
@@ -61,8 +61,8 @@ public final class LiveDemo implements AutoCloseable {
                       : "recipes",
               each.workload().title,
               each.workload().description,
-              each.hasFixedSizes(),
-              each.limitsSource()));
+              each.hasFixedSettings(),
+              each.usesConnectionLimit()));
     }
     return Json.write(entries);
   }
@@ -79,7 +79,7 @@ public final class LiveDemo implements AutoCloseable {
       throws InterruptedException {
     Experiment experiment = plan.toExperiment();
     Settings settings = plan.toSettings();
-    listen(listener);
+    setListener(listener);
     try {
       Demo opened = open(plan, settings);
       // Redis clients may swallow an interrupt while they start or shut down.
@@ -87,7 +87,7 @@ public final class LiveDemo implements AutoCloseable {
         throw new InterruptedException("stopped");
       }
       Row row = opened.run(experiment, settings);
-      tell(new RowLine("row", row));
+      emit(new ResultLine("row", row));
     } catch (StoreException
         | PaddockInterruptedException
         | RedisException
@@ -99,89 +99,89 @@ public final class LiveDemo implements AutoCloseable {
       if (interrupted) {
         throw new InterruptedException("stopped");
       }
-      tell(new Words("error", String.valueOf(e.getMessage())));
+      emit(new TextLine("error", String.valueOf(e.getMessage())));
     } catch (InterruptedException e) {
       close();
       throw e;
     } finally {
-      listen(null);
+      setListener(null);
     }
   }
 
   private Demo open(LivePlan plan, Settings settings) {
-    if (demo != null && topology == settings.topology() && clock == plan.movesClock()) {
+    if (demo != null && topology == settings.topology() && adjustableClock == plan.movesClock()) {
       return demo;
     }
     close();
     Demo opened =
         new Demo(
             settings,
-            DemoCommand.limit(settings),
+            DemoCommand.timeout(settings),
             progress,
-            new Journal(this::watch),
+            new Journal(this::onEntry),
             plan.movesClock());
     demo = opened;
     topology = settings.topology();
-    clock = plan.movesClock();
+    adjustableClock = plan.movesClock();
     return opened;
   }
 
-  private void listen(@Nullable Consumer<String> listener) {
-    telling.lock();
+  private void setListener(@Nullable Consumer<String> listener) {
+    listenerLock.lock();
     try {
-      ear = listener;
-      begun = false;
+      currentListener = listener;
+      runStarted = false;
     } finally {
-      telling.unlock();
+      listenerLock.unlock();
     }
   }
 
-  private void watch(Journal.Entry entry) {
-    Report report = entry.report();
+  private void onEntry(Journal.Entry entry) {
+    WorkerMessage message = entry.message();
     int process = entry.process();
-    if (report instanceof Report.Mark mark) {
-      if (mark.kind().equals(Demo.BEGUN)) {
+    if (message instanceof WorkerMessage.TimelineEvent mark) {
+      if (mark.kind().equals(Demo.RUN_STARTED)) {
         begin(mark.atMicros());
       } else {
-        tellOfRun(
-            new MarkLine(
+        emitIfStarted(
+            new EventLine(
                 "mark",
                 process,
-                mark.cell(),
+                mark.cacheName(),
                 mark.kind(),
                 mark.atMicros(),
                 mark.sinceMicros(),
                 mark.version(),
                 mark.detail()));
       }
-    } else if (report instanceof Report.LoadBegan load) {
-      tellOfRun(
-          new MarkLine(
+    } else if (message instanceof WorkerMessage.LoadBegan load) {
+      emitIfStarted(
+          new EventLine(
               "mark",
               process,
-              load.cell(),
+              load.cacheName(),
               "LoadBegan",
               load.atMicros(),
-              load.askedMicros(),
+              load.requestedMicros(),
               load.version(),
               null));
-    } else if (report instanceof Report.LoadEnded load) {
-      tellOfRun(
-          new MarkLine(
+    } else if (message instanceof WorkerMessage.LoadEnded load) {
+      emitIfStarted(
+          new EventLine(
               "mark",
               process,
-              load.cell(),
+              load.cacheName(),
               "LoadEnded",
               load.atMicros(),
               0,
               load.version(),
               load.failed() ? "failed" : null));
-    } else if (report instanceof Report.Invalidated done) {
-      tellOfRun(
-          new MarkLine(
+    } else if (message instanceof WorkerMessage.Invalidated done) {
+      emitIfStarted(
+          new EventLine(
               "mark",
               process,
-              done.cell(),
+              done.cacheName(),
               "Invalidated",
               done.returnedMicros(),
               done.beganMicros(),
@@ -191,34 +191,34 @@ public final class LiveDemo implements AutoCloseable {
   }
 
   private void begin(long atMicros) {
-    telling.lock();
+    listenerLock.lock();
     try {
-      begun = true;
-      tell(new Begun("begun", atMicros));
+      runStarted = true;
+      emit(new StartLine("begun", atMicros));
     } finally {
-      telling.unlock();
+      listenerLock.unlock();
     }
   }
 
-  private void tellOfRun(MarkLine line) {
-    telling.lock();
+  private void emitIfStarted(EventLine line) {
+    listenerLock.lock();
     try {
-      if (begun) {
-        tell(line);
+      if (runStarted) {
+        emit(line);
       }
     } finally {
-      telling.unlock();
+      listenerLock.unlock();
     }
   }
 
-  private void tell(Object line) {
-    telling.lock();
+  private void emit(Object line) {
+    listenerLock.lock();
     try {
-      if (ear != null) {
-        ear.accept(Json.write(line));
+      if (currentListener != null) {
+        currentListener.accept(Json.write(line));
       }
     } finally {
-      telling.unlock();
+      listenerLock.unlock();
     }
   }
 
@@ -231,7 +231,7 @@ public final class LiveDemo implements AutoCloseable {
     }
   }
 
-  private record Entry(
+  private record ExperimentInfo(
       String name,
       String summary,
       List<String> topologies,
@@ -241,17 +241,17 @@ public final class LiveDemo implements AutoCloseable {
       boolean fixedSizes,
       boolean limitsSource) {}
 
-  private record Begun(String t, long at) {}
+  private record StartLine(String t, long at) {}
 
-  private record Words(String t, String text) {}
+  private record TextLine(String t, String text) {}
 
-  private record RowLine(String t, Row row) {}
+  private record ResultLine(String t, Row row) {}
 
-  private record MarkLine(
+  private record EventLine(
       String t, int p, String c, String k, long at, long since, long v, @Nullable String d) {}
 
   /** Forwards each printed line to the listener as a progress event. */
-  private final class Lines extends OutputStream {
+  private final class ProgressStream extends OutputStream {
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 
     @Override
@@ -260,7 +260,7 @@ public final class LiveDemo implements AutoCloseable {
         String text = line.toString(UTF_8).strip();
         line.reset();
         if (!text.isEmpty()) {
-          tell(new Words("progress", text));
+          emit(new TextLine("progress", text));
         }
       } else {
         line.write(b);

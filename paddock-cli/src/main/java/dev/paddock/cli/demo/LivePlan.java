@@ -9,8 +9,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a run in the lab. {@link #check} defines the valid ranges. Strategy, release,
- * waiting and fault apply only to the custom experiment, {@code free}.
+ * The parameters of a run in the lab. {@link #validate} defines the valid ranges. Strategy,
+ * release, waiting and fault apply only to the custom experiment, {@code free}.
  *
  * @param experiment an experiment's name, or {@code free}
  * @param callers the number of callers in each process
@@ -37,15 +37,15 @@ public record LivePlan(
    * Throws an {@link IllegalArgumentException} that lists the allowed values if the plan is
    * invalid.
    */
-  public void check() {
-    between("processes", processes, 2, 8);
-    between("callers", callers, 5, 200);
-    between("load time in ms", loadMillis, 100, 5000);
-    between("source connections", connections(), 0, Settings.SOURCE_CONNECTIONS_MAX);
-    if (isFree()) {
-      between("lease in ms", leaseMillis, 50, 10_000);
+  public void validate() {
+    checkRange("processes", processes, 2, 8);
+    checkRange("callers", callers, 5, 200);
+    checkRange("load time in ms", loadMillis, 100, 5000);
+    checkRange("source connections", connections(), 0, Settings.SOURCE_CONNECTIONS_MAX);
+    if (isCustom()) {
+      checkRange("lease in ms", leaseMillis, 50, 10_000);
     } else {
-      between("lease in ms", leaseMillis, (loadMillis + 3) / 4, loadMillis * 3 / 4);
+      checkRange("lease in ms", leaseMillis, (loadMillis + 3) / 4, loadMillis * 3 / 4);
     }
     Experiment chosen = toExperiment();
     if (!chosen.topologies().contains(toTopology())) {
@@ -58,7 +58,7 @@ public record LivePlan(
     }
   }
 
-  private static void between(String what, long value, long min, long max) {
+  private static void checkRange(String what, long value, long min, long max) {
     if (value < min || value > max) {
       throw new IllegalArgumentException(
           what + ": must be from " + min + " to " + max + ", is " + value);
@@ -69,14 +69,14 @@ public record LivePlan(
     return sourceConnections == null ? 0 : sourceConnections;
   }
 
-  private boolean isFree() {
-    return FreeRun.NAME.equals(experiment);
+  private boolean isCustom() {
+    return CustomExperiment.NAME.equals(experiment);
   }
 
   Experiment toExperiment() {
-    if (isFree()) {
-      FreeRun run = new FreeRun(toStrategy(), toFault());
-      if (run.fault() == FreeRun.Fault.FAILOVER && !run.strategy().isPaddock()) {
+    if (isCustom()) {
+      CustomExperiment run = new CustomExperiment(toStrategy(), toFault());
+      if (run.fault() == CustomExperiment.Fault.FAILOVER && !run.strategy().isPaddock()) {
         throw new IllegalArgumentException(
             "fault: failover needs the Paddock strategy, because the recipes' clients"
                 + " wait for the dead server; the strategy is \""
@@ -85,12 +85,13 @@ public record LivePlan(
       }
       return run;
     }
-    return Catalogue.all().stream()
+    return Experiments.all().stream()
         .filter(each -> each.name().equals(experiment))
         .findFirst()
         .orElseThrow(
             () ->
-                unknown("experiment", experiment, String.join(", ", Catalogue.names()) + ", free"));
+                unknownValue(
+                    "experiment", experiment, String.join(", ", Experiments.names()) + ", free"));
   }
 
   private Strategy toStrategy() {
@@ -104,11 +105,11 @@ public record LivePlan(
           switch (String.valueOf(waiting)) {
             case "wait" -> Strategy.PADDOCK_FRESH;
             case "stale" -> Strategy.PADDOCK_STALE;
-            case "give-up" -> Strategy.PADDOCK_IMPATIENT;
-            default -> throw unknown("waiting", waiting, "wait, stale, give-up");
+            case "give-up" -> Strategy.PADDOCK_SHORT_WAIT;
+            default -> throw unknownValue("waiting", waiting, "wait, stale, give-up");
           };
       default ->
-          throw unknown(
+          throw unknownValue(
               "strategy",
               strategy,
               "unprotected, in-process, check-then-set, recipe, lock, paddock");
@@ -119,36 +120,36 @@ public record LivePlan(
     return switch (String.valueOf(release)) {
       case "del" -> false;
       case "token" -> true;
-      default -> throw unknown("release", release, "del, token");
+      default -> throw unknownValue("release", release, "del, token");
     };
   }
 
-  private FreeRun.Fault toFault() {
-    return Arrays.stream(FreeRun.Fault.values())
+  private CustomExperiment.Fault toFault() {
+    return Arrays.stream(CustomExperiment.Fault.values())
         .filter(each -> each.option().equals(fault))
         .findFirst()
         .orElseThrow(
             () ->
-                unknown(
+                unknownValue(
                     "fault",
                     fault,
                     String.join(
                         ", ",
-                        Arrays.stream(FreeRun.Fault.values())
-                            .map(FreeRun.Fault::option)
+                        Arrays.stream(CustomExperiment.Fault.values())
+                            .map(CustomExperiment.Fault::option)
                             .toList())));
   }
 
   Topology toTopology() {
     Topology found = Topology.of(String.valueOf(topology).toLowerCase(Locale.ROOT));
     if (found == null) {
-      throw unknown("topology", topology, String.join(", ", Topology.options()));
+      throw unknownValue("topology", topology, String.join(", ", Topology.options()));
     }
     return found;
   }
 
   boolean movesClock() {
-    return isFree() && toFault() == FreeRun.Fault.CLOCK_JUMP;
+    return isCustom() && toFault() == CustomExperiment.Fault.CLOCK_JUMP;
   }
 
   Settings toSettings() {
@@ -156,7 +157,7 @@ public record LivePlan(
         processes, callers, loadMillis, leaseMillis, 1, null, toTopology(), connections());
   }
 
-  private static IllegalArgumentException unknown(
+  private static IllegalArgumentException unknownValue(
       String what, @Nullable String value, String possible) {
     return new IllegalArgumentException(
         what + ": must be one of " + possible + ", is \"" + value + "\"");

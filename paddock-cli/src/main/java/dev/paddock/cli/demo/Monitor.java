@@ -33,29 +33,30 @@ import org.jspecify.annotations.Nullable;
  * authentication, and a Netty handler intercepts the output.
  */
 final class Monitor implements AutoCloseable {
-  private static final Duration CONNECT_MAX = Duration.ofSeconds(10);
-  private static final Duration SHUTDOWN = Duration.ofSeconds(2);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   private final RedisClient client;
-  private final RedisCommands<String, String> marking;
-  private final RedisCommands<String, String> listening;
-  private final Tap tap;
+  private final RedisCommands<String, String> markerConnection;
+  private final RedisCommands<String, String> monitorConnection;
+  private final OutputHandler handler;
 
   /**
    * Connects to the server. Monitoring starts with {@link #begin}.
    *
    * @param lines receives each line of output
-   * @param end runs when the connection closes
+   * @param onClose runs when the connection closes
    */
-  Monitor(Taps taps, RedisURI uri, Consumer<String> lines, Runnable end) {
-    tap = new Tap(lines, end);
+  Monitor(SharedResources shared, RedisURI uri, Consumer<String> lines, Runnable onClose) {
+    handler = new OutputHandler(lines, onClose);
     client =
-        RedisClient.create(taps.resources, RedisURI.builder(uri).withTimeout(CONNECT_MAX).build());
+        RedisClient.create(
+            shared.resources, RedisURI.builder(uri).withTimeout(CONNECT_TIMEOUT).build());
     // After a silent reconnect, the connection would no longer be monitoring.
     client.setOptions(ClientOptions.builder().autoReconnect(false).build());
     try {
-      marking = client.connect().sync();
-      listening = taps.connect(client, tap);
+      markerConnection = client.connect().sync();
+      monitorConnection = shared.connect(client, handler);
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -67,22 +68,22 @@ final class Monitor implements AutoCloseable {
   }
 
   void begin() {
-    tap.listens = true;
-    listening.dispatch(CommandType.MONITOR, new StatusOutput<>(StringCodec.UTF8));
+    handler.active = true;
+    monitorConnection.dispatch(CommandType.MONITOR, new StatusOutput<>(StringCodec.UTF8));
   }
 
   /** Sends an ECHO, which appears in the output after all earlier commands. */
-  void mark(String text) {
-    marking.echo(text);
+  void sendMarker(String text) {
+    markerConnection.echo(text);
   }
 
   @Override
   public void close() {
-    client.shutdown(Duration.ZERO, SHUTDOWN);
+    client.shutdown(Duration.ZERO, SHUTDOWN_TIMEOUT);
   }
 
   /** Provides the monitors' shared threads, and installs the handler on their connections. */
-  static final class Taps implements NettyCustomizer, AutoCloseable {
+  static final class SharedResources implements NettyCustomizer, AutoCloseable {
     private static final int THREADS = 2;
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -92,15 +93,15 @@ final class Monitor implements AutoCloseable {
             .computationThreadPoolSize(THREADS)
             .nettyCustomizer(this)
             .build();
-    private volatile @Nullable Tap next;
+    private volatile @Nullable OutputHandler pendingHandler;
 
-    private RedisCommands<String, String> connect(RedisClient client, Tap tap) {
+    private RedisCommands<String, String> connect(RedisClient client, OutputHandler handler) {
       lock.lock();
       try {
-        next = tap;
+        pendingHandler = handler;
         return client.connect().sync();
       } finally {
-        next = null;
+        pendingHandler = null;
         lock.unlock();
       }
     }
@@ -108,37 +109,37 @@ final class Monitor implements AutoCloseable {
     @Override
     public void close() {
       resources
-          .shutdown(0, SHUTDOWN.toMillis(), TimeUnit.MILLISECONDS)
-          .awaitUninterruptibly(CONNECT_MAX.toMillis());
+          .shutdown(0, SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+          .awaitUninterruptibly(CONNECT_TIMEOUT.toMillis());
     }
 
     @Override
     public void afterChannelInitialized(Channel channel) {
-      Tap tap = next;
-      if (tap != null) {
+      OutputHandler handler = pendingHandler;
+      if (handler != null) {
         // At this point in the pipeline, TLS data is already decrypted.
         String under = channel.pipeline().context(CommandHandler.class).name();
-        channel.pipeline().addBefore(under, "tap", tap);
+        channel.pipeline().addBefore(under, "tap", handler);
       }
     }
   }
 
   /** Passes the reply to MONITOR on to Lettuce, and intercepts all later lines. */
-  private static final class Tap extends ChannelInboundHandlerAdapter {
+  private static final class OutputHandler extends ChannelInboundHandlerAdapter {
     private final Consumer<String> lines;
-    private final Runnable end;
+    private final Runnable onClose;
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
     private boolean replied;
-    volatile boolean listens;
+    volatile boolean active;
 
-    Tap(Consumer<String> lines, Runnable end) {
+    OutputHandler(Consumer<String> lines, Runnable onClose) {
       this.lines = lines;
-      this.end = end;
+      this.onClose = onClose;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-      if (!listens || !(message instanceof ByteBuf bytes)) {
+      if (!active || !(message instanceof ByteBuf bytes)) {
         context.fireChannelRead(message);
         return;
       }
@@ -147,7 +148,7 @@ final class Monitor implements AutoCloseable {
           byte next = bytes.readByte();
           line.write(next);
           if (next == '\n') {
-            take(context);
+            dispatchLine(context);
           }
         }
       } finally {
@@ -155,7 +156,7 @@ final class Monitor implements AutoCloseable {
       }
     }
 
-    private void take(ChannelHandlerContext context) {
+    private void dispatchLine(ChannelHandlerContext context) {
       byte[] taken = line.toByteArray();
       line.reset();
       if (replied) {
@@ -169,7 +170,7 @@ final class Monitor implements AutoCloseable {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      end.run();
+      onClose.run();
       context.fireChannelInactive();
     }
   }

@@ -33,10 +33,10 @@ record Overload(boolean control) implements SteadyTraffic {
   private static final int PERIOD_SECONDS = 5;
 
   private static final long TICK_MILLIS = 10;
-  private static final String LANE = "source";
+  private static final String TIMELINE_ROW = "source";
 
   @Override
-  public String pair() {
+  public String baseName() {
     return "overload";
   }
 
@@ -58,7 +58,7 @@ record Overload(boolean control) implements SteadyTraffic {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return control
         ? "the source stays down after the stall: every query times out"
         : "the source recovers after the stall, and reads succeed from then on";
@@ -70,71 +70,77 @@ record Overload(boolean control) implements SteadyTraffic {
   }
 
   @Override
-  public Finding run(Stage stage) throws InterruptedException {
-    Cell cell = stage.cell(name());
-    stage.loadsAreHeld();
-    stage.countCommands();
-    Round round = stage.askSteadily(strategy(), cell, PERIOD_SECONDS * 1000, SECONDS);
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    CacheSpec spec = context.cacheSpec(name());
+    context.blockLoads();
+    context.startCountingCommands();
+    Round round =
+        context.readAtFixedRate(strategy(), spec, PERIOD_SECONDS * 1000, DURATION_SECONDS);
     long resumedMicros = round.startAtMicros() + STALL_SECONDS * 1_000_000L;
-    long endMicros = round.startAtMicros() + SECONDS * 1_000_000L;
-    serve(stage, cell, round, resumedMicros);
+    long endMicros = round.startAtMicros() + DURATION_SECONDS * 1_000_000L;
+    simulateSource(context, spec, round, resumedMicros);
     Round.Result result = round.await();
-    List<Load> loads = stage.loads(cell);
-    return Finding.of(
+    List<Load> loads = context.loads(spec);
+    return RunResult.of(
         loads,
-        result.answers(),
+        result.readResults(),
         0,
-        stage.commands(),
+        context.commandCount(),
         result.longestStallMillis(),
-        judge(loads, result.answers(), resumedMicros, endMicros));
+        evaluate(loads, result.readResults(), resumedMicros, endMicros));
   }
 
   /**
    * Completes or times out the blocked loads as the simulated source dictates, until the round
    * ends.
    */
-  private static void serve(Stage stage, Cell cell, Round round, long resumedMicros)
+  private static void simulateSource(
+      ExperimentContext context, CacheSpec spec, Round round, long resumedMicros)
       throws InterruptedException {
-    SaturatingSource source =
+    SaturatingSource database =
         new SaturatingSource(
             MILLISECONDS.toMicros(LOAD_MILLIS),
             MILLISECONDS.toMicros(TIMEOUT_MILLIS),
             resumedMicros);
     Map<Long, Integer> processes = new HashMap<>();
     boolean stalled = true;
-    stage.awaitBegin(cell, 1);
-    stage.mark(LANE, "Paused", "the source stalls");
+    context.awaitLoadStart(spec, 1);
+    context.addToTimeline(TIMELINE_ROW, "Paused", "the source stalls");
     while (!round.isOver()) {
-      stage.journal().checkProgress("answer for each caller");
+      context.journal().checkProgress("answer for each caller");
       MILLISECONDS.sleep(TICK_MILLIS);
-      for (Load load : stage.loads(cell)) {
+      for (Load load : context.loads(spec)) {
         if (processes.putIfAbsent(load.version(), load.process()) == null) {
-          source.begin(load);
+          database.begin(load);
         }
       }
       long now = WallClock.micros();
       if (stalled && now >= resumedMicros) {
         stalled = false;
-        stage.mark(LANE, "Resumed", "the stall is over");
+        context.addToTimeline(TIMELINE_ROW, "Resumed", "the stall is over");
       }
-      for (Order.EndLoad end : source.advanceTo(now)) {
-        stage.worker(requireNonNull(processes.get(end.version()))).send(end);
+      for (Instruction.EndLoad end : database.advanceTo(now)) {
+        context.worker(requireNonNull(processes.get(end.version()))).send(end);
       }
     }
   }
 
   /** Checks whether the source recovered. A success after the traffic ends does not count. */
-  Verdict judge(List<Load> loads, List<Report.Answer> answers, long resumedMicros, long endMicros) {
+  Verdict evaluate(
+      List<Load> loads,
+      List<WorkerMessage.ReadResult> readResults,
+      long resumedMicros,
+      long endMicros) {
     OptionalLong recovered =
-        answers.stream()
+        readResults.stream()
             .filter(answer -> answer.version() != 0 && answer.answeredMicros() <= endMicros)
-            .mapToLong(Report.Answer::answeredMicros)
+            .mapToLong(WorkerMessage.ReadResult::answeredMicros)
             .min();
     long firstValue = recovered.orElse(Long.MAX_VALUE);
-    List<Report.Answer> later =
-        answers.stream().filter(answer -> answer.askedMicros() >= resumedMicros).toList();
+    List<WorkerMessage.ReadResult> later =
+        readResults.stream().filter(answer -> answer.requestedMicros() >= resumedMicros).toList();
     boolean relapsed =
-        later.stream().anyMatch(a -> a.askedMicros() > firstValue && a.version() == 0);
+        later.stream().anyMatch(a -> a.requestedMicros() > firstValue && a.version() == 0);
     String outcome =
         recovered.isEmpty()
             ? "still down " + MICROSECONDS.toSeconds(endMicros - resumedMicros) + " s"
@@ -144,7 +150,7 @@ record Overload(boolean control) implements SteadyTraffic {
         true,
         outcome
             + " after the stall; "
-            + (later.size() - Measures.withValue(later))
+            + (later.size() - Statistics.countWithValue(later))
             + " of "
             + later.size()
             + " reads after the stall failed; "

@@ -27,7 +27,7 @@ final class PausedHolder implements Experiment {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return "its late fill never replaces a newer value: SUPERSEDED after the newer fill,"
         + " STORED_LATE before it";
   }
@@ -38,19 +38,19 @@ final class PausedHolder implements Experiment {
   }
 
   @Override
-  public Finding run(Stage stage) throws IOException, InterruptedException {
-    stage.countCommands();
-    Part after = run(stage, stage.cell(name() + "-after"), true);
-    Part before = run(stage, stage.cell(name() + "-before"), false);
-    @Nullable Long commands = stage.commands();
+  public RunResult run(ExperimentContext context) throws IOException, InterruptedException {
+    context.startCountingCommands();
+    PhaseResult after = run(context, context.cacheSpec(name() + "-after"), true);
+    PhaseResult before = run(context, context.cacheSpec(name() + "-before"), false);
+    @Nullable Long commands = context.commandCount();
     List<Load> loads = new ArrayList<>(after.loads());
     loads.addAll(before.loads());
-    List<Report.Answer> answers = new ArrayList<>(after.answers());
-    answers.addAll(before.answers());
-    return Finding.of(
+    List<WorkerMessage.ReadResult> readResults = new ArrayList<>(after.readResults());
+    readResults.addAll(before.readResults());
+    return RunResult.of(
         loads,
-        answers,
-        after.older() + before.older(),
+        readResults,
+        after.outdatedReads() + before.outdatedReads(),
         commands,
         Math.max(after.longestStallMillis(), before.longestStallMillis()),
         Verdicts.paddockPaused(
@@ -58,56 +58,57 @@ final class PausedHolder implements Experiment {
             after.lateFill(),
             before.lateFill(),
             after.newestStored() && before.newestStored(),
-            after.older() + before.older()));
+            after.outdatedReads() + before.outdatedReads()));
   }
 
-  private static Part run(Stage stage, Cell cell, boolean newerFirst)
+  private static PhaseResult run(ExperimentContext context, CacheSpec spec, boolean newerFirst)
       throws IOException, InterruptedException {
-    stage.loadsAreHeld();
-    stage.seedExpired(Strategy.PADDOCK_FRESH, cell);
-    Round round = stage.askOnce(Strategy.PADDOCK_FRESH, cell);
-    Load paused = stage.awaitBegin(cell, 1);
-    round.awaitAllAsked();
-    WorkerProcess holder = stage.worker(paused.process());
+    context.blockLoads();
+    context.seedExpired(Strategy.PADDOCK_FRESH, spec);
+    Round round = context.readOnce(Strategy.PADDOCK_FRESH, spec);
+    Load paused = context.awaitLoadStart(spec, 1);
+    round.awaitReadsStarted();
+    WorkerProcess holder = context.worker(paused.process());
     holder.pause();
     // The second load can start only after the paused holder's lease has expired.
-    Load newer = stage.awaitBegin(cell, 2);
+    Load newer = context.awaitLoadStart(spec, 2);
     String lateFill;
     if (newerFirst) {
-      stage.letGo(paused.version());
-      stage.awaitFills(cell, 1);
+      context.unblockLoads(paused.version());
+      context.awaitFills(spec, 1);
       holder.resume();
-      stage.letGo();
-      lateFill = stage.awaitFills(cell, 2).get(1);
+      context.unblockLoads();
+      lateFill = context.awaitFills(spec, 2).get(1);
     } else {
       holder.resume();
-      stage.letGo(newer.version());
-      lateFill = stage.awaitFills(cell, 1).get(0);
-      stage.letGo();
-      stage.awaitFills(cell, 2);
+      context.unblockLoads(newer.version());
+      lateFill = context.awaitFills(spec, 1).get(0);
+      context.unblockLoads();
+      context.awaitFills(spec, 2);
     }
     Round.Result first = round.await();
-    List<Load> loads = stage.loads(cell);
+    List<Load> loads = context.loads(spec);
     long newest = loads.get(loads.size() - 1).version();
-    boolean newestStored = stage.storedVersion(newer.process(), cell) == newest;
-    Round.Result later = stage.askOnce(Strategy.PADDOCK_FRESH, cell).await();
-    int older = (int) later.answers().stream().filter(a -> a.version() != newest).count();
-    List<Report.Answer> answers = new ArrayList<>(first.answers());
-    answers.addAll(later.answers());
-    return new Part(
+    boolean newestStored = context.storedVersion(newer.process(), spec) == newest;
+    Round.Result later = context.readOnce(Strategy.PADDOCK_FRESH, spec).await();
+    int outdatedReads =
+        (int) later.readResults().stream().filter(a -> a.version() != newest).count();
+    List<WorkerMessage.ReadResult> readResults = new ArrayList<>(first.readResults());
+    readResults.addAll(later.readResults());
+    return new PhaseResult(
         loads,
-        answers,
+        readResults,
         lateFill,
         newestStored,
-        older,
+        outdatedReads,
         Math.max(first.longestStallMillis(), later.longestStallMillis()));
   }
 
-  private record Part(
+  private record PhaseResult(
       List<Load> loads,
-      List<Report.Answer> answers,
+      List<WorkerMessage.ReadResult> readResults,
       String lateFill,
       boolean newestStored,
-      int older,
+      int outdatedReads,
       long longestStallMillis) {}
 }

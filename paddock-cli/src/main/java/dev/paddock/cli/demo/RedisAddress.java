@@ -28,13 +28,13 @@ final class RedisAddress {
   }
 
   /** Returns whether the URI lists Sentinels or several cluster nodes. */
-  static boolean isOfSeveral(String uri) {
+  static boolean isMultiNode(String uri) {
     List<RedisURI> uris = parse(uri);
     return uris.size() > 1 || !uris.get(0).getSentinels().isEmpty();
   }
 
   /** Throws a {@link StoreException} with advice if Paddock cannot connect to the URI. */
-  static void check(String uri) {
+  static void checkConnection(String uri) {
     Paddock.connect(uri).close();
   }
 
@@ -42,7 +42,7 @@ final class RedisAddress {
    * Waits for a server that the demo started. A timeout can only mean that the machine is
    * overloaded.
    */
-  static void awaitOwn(String uri, Duration limit) {
+  static void awaitLocalServer(String uri, Duration limit) {
     try {
       Paddock.newBuilder().store(uri).connectTimeout(limit).build().close();
     } catch (StoreException e) {

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 final class Round {
   private final long id;
   private final Journal journal;
-  private final Fleet fleet;
+  private final WorkerPool pool;
   private final long startAtMicros;
   private final Set<Integer> processes;
 
-  Round(long id, Journal journal, Fleet fleet, long startAtMicros, Set<Integer> processes) {
+  Round(long id, Journal journal, WorkerPool pool, long startAtMicros, Set<Integer> processes) {
     this.id = id;
     this.journal = journal;
-    this.fleet = fleet;
+    this.pool = pool;
     this.startAtMicros = startAtMicros;
     this.processes = new HashSet<>(processes);
   }
@@ -34,21 +34,24 @@ final class Round {
   }
 
   /** Stops waiting for results from a killed process. */
-  void without(int process) {
+  void excludeProcess(int process) {
     processes.remove(process);
   }
 
   /** Stops the callers after their current read. */
   void stop() {
-    processes.forEach(process -> fleet.worker(process).send(new Order.Stop(id)));
+    processes.forEach(process -> pool.worker(process).send(new Instruction.StopRound(id)));
   }
 
-  void awaitAllAsked() throws InterruptedException {
+  void awaitReadsStarted() throws InterruptedException {
     journal.await(
         "request from each caller",
         entries ->
             entries.stream()
-                        .filter(e -> e.report() instanceof Report.AllAsked a && a.round() == id)
+                        .filter(
+                            e ->
+                                e.message() instanceof WorkerMessage.ReadsStarted a
+                                    && a.round() == id)
                         .count()
                     >= processes.size()
                 ? Boolean.TRUE
@@ -57,13 +60,13 @@ final class Round {
 
   /** Returns whether all callers have finished. */
   boolean isOver() {
-    return answered(journal.entries()) != null;
+    return resultsIfComplete(journal.entries()) != null;
   }
 
-  private @Nullable List<Report.Answered> answered(List<Journal.Entry> entries) {
-    List<Report.Answered> found = new ArrayList<>();
+  private @Nullable List<WorkerMessage.RoundEnded> resultsIfComplete(List<Journal.Entry> entries) {
+    List<WorkerMessage.RoundEnded> found = new ArrayList<>();
     for (Journal.Entry entry : entries) {
-      if (entry.report() instanceof Report.Answered answered
+      if (entry.message() instanceof WorkerMessage.RoundEnded answered
           && answered.round() == id
           && processes.contains(entry.process())) {
         found.add(answered);
@@ -74,18 +77,21 @@ final class Round {
 
   /** Waits until all callers have finished, and merges their results. */
   Result await() throws InterruptedException {
-    List<Report.Answer> answers = new ArrayList<>();
+    List<WorkerMessage.ReadResult> readResults = new ArrayList<>();
     Map<String, Long> events = new TreeMap<>();
     long stall = 0;
-    for (Report.Answered answered :
-        journal.awaitBesidesLoads("answer for each caller", this::answered)) {
-      answers.addAll(answered.answers());
+    for (WorkerMessage.RoundEnded answered :
+        journal.awaitIgnoringLoads("answer for each caller", this::resultsIfComplete)) {
+      readResults.addAll(answered.readResults());
       answered.events().forEach((name, count) -> events.merge(name, count, Long::sum));
       stall = Math.max(stall, answered.longestStallMillis());
     }
-    return new Result(answers, events, stall);
+    return new Result(readResults, events, stall);
   }
 
-  /** The merged {@link Report.Answered} messages of all workers. */
-  record Result(List<Report.Answer> answers, Map<String, Long> events, long longestStallMillis) {}
+  /** The merged {@link WorkerMessage.RoundEnded} messages of all workers. */
+  record Result(
+      List<WorkerMessage.ReadResult> readResults,
+      Map<String, Long> events,
+      long longestStallMillis) {}
 }

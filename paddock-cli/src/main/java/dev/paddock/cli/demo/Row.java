@@ -20,9 +20,9 @@ record Row(
     int loads,
     int mostLoadsAtOnce,
     int staleAnswers,
-    Waits waitMillis,
+    WaitPercentiles waitMillis,
     @Nullable Long redisCommands,
     String expected,
     String observed,
     boolean met,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ColdStartFigures coldStart) {}
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ColdStartStats coldStart) {}

@@ -40,8 +40,8 @@ final class SaturatingSource {
   }
 
   /** Advances to an instant, and returns the queries that have ended by then. */
-  List<Order.EndLoad> advanceTo(long micros) {
-    List<Order.EndLoad> ended = new ArrayList<>();
+  List<Instruction.EndLoad> advanceTo(long micros) {
+    List<Instruction.EndLoad> ended = new ArrayList<>();
     int sharing = running.size();
     for (Load query : List.copyOf(running.keySet())) {
       long deadline = query.beganMicros() + timeoutMicros;
@@ -50,7 +50,7 @@ final class SaturatingSource {
       boolean done = running.merge(query, share, Long::sum) >= workMicros;
       if (done || micros >= deadline) {
         running.remove(query);
-        ended.add(new Order.EndLoad(query.version(), !done));
+        ended.add(new Instruction.EndLoad(query.version(), !done));
       }
     }
     nowMicros = micros;

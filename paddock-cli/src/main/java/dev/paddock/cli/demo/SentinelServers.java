@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A primary with replicas and Sentinels, for failover experiments. */
-final class SentinelServers implements OwnServers.WithStandIns {
+final class SentinelServers implements LocalServers.WithFailover {
   /** Long enough to avoid a false failover while all workers start. */
   private static final Duration DOWN_AFTER = Duration.ofSeconds(2);
 
@@ -24,7 +24,7 @@ final class SentinelServers implements OwnServers.WithStandIns {
   }
 
   static SentinelServers start() {
-    return new SentinelServers(OwnServers.attempt(() -> SentinelGroup.start(DOWN_AFTER)));
+    return new SentinelServers(LocalServers.wrapFailures(() -> SentinelGroup.start(DOWN_AFTER)));
   }
 
   @Override
@@ -41,22 +41,22 @@ final class SentinelServers implements OwnServers.WithStandIns {
 
   @Override
   public String killMaster(String key) {
-    RedisServerProcess old = OwnServers.attempt(group::killPrimary);
+    RedisServerProcess old = LocalServers.wrapFailures(group::killPrimary);
     killed = old;
-    return OwnServers.address(old);
+    return LocalServers.address(old);
   }
 
   @Override
-  public void awaitStandIn() {
+  public void awaitFailover() {
     RedisServerProcess old = killed;
     if (old != null) {
-      OwnServers.attempt(() -> group.awaitNewPrimary(old));
+      LocalServers.wrapFailures(() -> group.awaitNewPrimary(old));
     }
   }
 
   @Override
   public void restore() {
-    OwnServers.attempt(
+    LocalServers.wrapFailures(
         () -> {
           group.servers().stream()
               .filter(each -> !each.isRunning())

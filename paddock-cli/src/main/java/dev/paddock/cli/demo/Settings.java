@@ -26,7 +26,7 @@ record Settings(
     int sourceConnections) {
   static final int SOURCE_CONNECTIONS_MAX = 200;
 
-  int allCallers() {
+  int totalCallers() {
     return processes * callers;
   }
 

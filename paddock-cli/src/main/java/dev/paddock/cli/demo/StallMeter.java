@@ -22,17 +22,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class StallMeter {
   /** The name of the probe's cache, whose commands are excluded from the results. */
-  static final String NAME = "contact";
+  static final String CACHE_NAME = "contact";
 
   private static final long TICK_MILLIS = 10;
 
-  private final Cache<String, String> contact;
+  private final Cache<String, String> probeCache;
   private final String prefix;
   private final AtomicLong longestNanos = new AtomicLong();
   private volatile @Nullable String key;
 
   StallMeter(Paddock paddock, String prefix) {
-    this.contact = paddock.<String, String>cache(NAME, Codecs.string()).keyPrefix(prefix).build();
+    this.probeCache =
+        paddock.<String, String>cache(CACHE_NAME, Codecs.string()).keyPrefix(prefix).build();
     this.prefix = prefix;
   }
 
@@ -43,9 +44,9 @@ final class StallMeter {
   }
 
   /** Starts a new measurement against the server that holds the cache's key. */
-  void begin(Cell cell) {
+  void begin(CacheSpec spec) {
     longestNanos.set(0);
-    key = "{" + CacheAside.valueKey(prefix, cell) + "}";
+    key = "{" + HandWrittenReader.valueKey(prefix, spec) + "}";
   }
 
   /** Stops measuring and returns the longest stall since {@link #begin}, in milliseconds. */
@@ -59,10 +60,10 @@ final class StallMeter {
       long lastContact = System.nanoTime();
       while (true) {
         TimeUnit.MILLISECONDS.sleep(TICK_MILLIS);
-        String asked = key;
-        boolean contacted = asked == null || reaches(asked);
+        String probeKey = key;
+        boolean contacted = probeKey == null || probe(probeKey);
         long now = System.nanoTime();
-        if (asked != null) {
+        if (probeKey != null) {
           long over = now - lastContact - TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
           longestNanos.accumulateAndGet(over, Math::max);
         }
@@ -78,9 +79,9 @@ final class StallMeter {
     }
   }
 
-  private boolean reaches(String asked) {
+  private boolean probe(String probeKey) {
     try {
-      contact.lookup(asked);
+      probeCache.lookup(probeKey);
       return true;
     } catch (StoreException e) {
       // The next tick retries.

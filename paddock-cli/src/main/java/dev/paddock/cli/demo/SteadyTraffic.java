@@ -9,12 +9,12 @@ import java.util.Set;
 
 /** An experiment in which reads arrive at a fixed rate. It comes in a pair with its control. */
 interface SteadyTraffic extends Experiment {
-  int SECONDS = 11;
+  int DURATION_SECONDS = 11;
   long LOAD_MILLIS = 200;
   long LEASE_MILLIS = 1000;
 
   /** Returns the name that selects both the experiment and its control. */
-  String pair();
+  String baseName();
 
   boolean control();
 
@@ -30,21 +30,21 @@ interface SteadyTraffic extends Experiment {
 
   @Override
   default String name() {
-    return control() ? pair() + "-control" : pair();
+    return control() ? baseName() + "-control" : baseName();
   }
 
   @Override
-  default boolean hasFixedSizes() {
+  default boolean hasFixedSettings() {
     return true;
   }
 
   @Override
   default boolean isSelectedBy(List<String> names) {
-    return names.contains(pair()) || names.contains(name());
+    return names.contains(baseName()) || names.contains(name());
   }
 
   @Override
-  default Settings sizes(Settings given) {
+  default Settings effectiveSettings(Settings given) {
     return given.withFixedSizes(given.processes(), callers(), LOAD_MILLIS, LEASE_MILLIS);
   }
 }

@@ -27,7 +27,7 @@ enum Strategy {
   /** Paddock; callers accept a stale value. */
   PADDOCK_STALE,
   /** Paddock; callers wait for one lease duration, then get an exception with a retry time. */
-  PADDOCK_IMPATIENT,
+  PADDOCK_SHORT_WAIT,
   /** Paddock; values expire within seconds. */
   PADDOCK_SHORT_TTL,
   /** Paddock; values would expire within seconds, but are refreshed early. */

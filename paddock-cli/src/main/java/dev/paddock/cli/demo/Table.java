@@ -17,7 +17,7 @@ final class Table {
   private Table() {}
 
   /** Draws the report; {@code rows} are the results of {@code experiments}, in the same order. */
-  static String draw(
+  static String render(
       Settings settings,
       String redisVersion,
       List<Experiment> experiments,
@@ -28,9 +28,9 @@ final class Table {
       lines = new ArrayList<>(List.of("Redis " + redisVersion + "."));
     } else {
       lines =
-          experiments.stream().allMatch(Experiment::hasFixedSizes)
+          experiments.stream().allMatch(Experiment::hasFixedSettings)
               ? wrap(settings.processes() + " processes on Redis " + redisVersion + ".", WIDTH)
-              : sizes(settings, redisVersion, rows);
+              : describeSettings(settings, redisVersion, rows);
       addColumnNames(lines);
     }
     for (Workload workload : Workload.values()) {
@@ -66,7 +66,8 @@ final class Table {
     return String.join("\n", lines) + "\n";
   }
 
-  private static List<String> sizes(Settings settings, String redisVersion, List<Row> rows) {
+  private static List<String> describeSettings(
+      Settings settings, String redisVersion, List<Row> rows) {
     return wrap(
         String.format(
             Locale.ROOT,
@@ -79,7 +80,9 @@ final class Table {
             settings.leaseMillis(),
             find(rows, "recipe") == null
                 ? ""
-                : " (" + CacheAside.Recipe.LONG_LOCK_MILLIS / 1000 + " s in recipe)",
+                : " ("
+                    + HandWrittenReader.DoubleCheckedLock.LONG_LOCK_MILLIS / 1000
+                    + " s in recipe)",
             settings.sourceConnections() == 0
                 ? ""
                 : " Source connections per process in a cache stampede: "
@@ -105,7 +108,7 @@ final class Table {
 
   private static void addRow(List<String> lines, Experiment experiment, Row row, boolean verbose) {
     String met = row.met() ? "yes" : "NO";
-    Waits waits = row.waitMillis();
+    WaitPercentiles waits = row.waitMillis();
     lines.add(
         switch (experiment.workload()) {
           case LEASES -> columns(row.name(), "-", "-", "-", "-", "-", "-", "-", met);
@@ -132,23 +135,21 @@ final class Table {
   }
 
   private static String coldStartLine(Row row, String met) {
-    ColdStartFigures figures = row.coldStart();
-    if (figures == null) {
+    ColdStartStats stats = row.coldStart();
+    if (stats == null) {
       return coldStartColumns(row.name(), row.processes(), "-", "-", "-", "-", "-", "-", met);
     }
-    ColdStartFigures.Permits killed = figures.killed();
+    ColdStartStats.Permits killed = stats.killed();
     return coldStartColumns(
         row.name(),
         row.processes(),
         row.loads(),
         row.mostLoadsAtOnce(),
-        killed == null
-            ? figures.loadsPerSecond() + " (" + figures.throughputPercent() + " %)"
-            : "-",
-        figures.leastSharePercent() + " %",
+        killed == null ? stats.loadsPerSecond() + " (" + stats.throughputPercent() + " %)" : "-",
+        stats.leastSharePercent() + " %",
         row.waitMillis().max(),
         killed == null ? "-" : killed.returnMillis() + " ms",
-        row.met() && figures.missedTarget() != null ? "slow" : met);
+        row.met() && stats.missedTarget() != null ? "slow" : met);
   }
 
   private static String coldStartColumns(Object... cells) {
@@ -174,8 +175,8 @@ final class Table {
     }
     int missed = 0;
     for (Row row : rows) {
-      ColdStartFigures figures = row.coldStart();
-      if (figures != null && figures.missedTarget() != null) {
+      ColdStartStats stats = row.coldStart();
+      if (stats != null && stats.missedTarget() != null) {
         missed++;
         lines.addAll(
             wrap(
@@ -184,7 +185,7 @@ final class Table {
                     + " with "
                     + row.processes()
                     + " processes: "
-                    + figures.missedTarget()
+                    + stats.missedTarget()
                     + ".",
                 WIDTH));
       }

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TwoHolders implements Experiment {
   private static final Duration LEASE = Duration.ofMinutes(5);
-  private static final Duration CONNECT_MAX = Duration.ofMinutes(1);
-  private static final String FIRST = "first holder";
-  private static final String SECOND = "second holder";
+  private static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
+  private static final String FIRST_HOLDER = "first holder";
+  private static final String SECOND_HOLDER = "second holder";
   private static final byte[] FENCED = "fenced".getBytes(UTF_8);
   private static final byte[] UNFENCED = "unfenced".getBytes(UTF_8);
 
@@ -49,7 +49,7 @@ final class TwoHolders implements Experiment {
   }
 
   @Override
-  public String expected(Settings settings) {
+  public String expectedOutcome(Settings settings) {
     return "2 holders, the second with the greater token; the first one's late write is"
         + " rejected where fenced and accepted where not";
   }
@@ -65,30 +65,33 @@ final class TwoHolders implements Experiment {
   }
 
   @Override
-  public Finding run(Stage stage) {
+  public RunResult run(ExperimentContext context) {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(1);
         RedisServerProcess resource = RedisServerProcess.start();
-        Values values = new Values(resource);
+        ProtectedResource values = new ProtectedResource(resource);
         LeaseLock first = lock(servers.primary())) {
       RedisServerProcess replica = servers.replicas().get(0);
       servers.awaitSync();
       // Disconnect the replica, so that it receives neither the lease nor the fencing counter.
       replica.console().command("REPLICAOF", "127.0.0.1", "1");
-      Lease old = held(first);
-      stage.mark(FIRST, "LeaseGranted", token(old));
+      Lease old = acquire(first);
+      context.addToTimeline(FIRST_HOLDER, "LeaseGranted", token(old));
       servers.primary().kill();
-      stage.mark(Stage.SERVERS, "Killed", "the primary");
+      context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "the primary");
       replica.console().command("REPLICAOF", "NO", "ONE");
-      stage.mark(Stage.SERVERS, "Promoted", "a replica without the lease");
+      context.addToTimeline(
+          ExperimentContext.SERVERS_ROW, "Promoted", "a replica without the lease");
       try (LeaseLock second = lock(replica);
-          Lease next = held(second)) {
-        stage.mark(SECOND, "LeaseGranted", token(next));
+          Lease next = acquire(second)) {
+        context.addToTimeline(SECOND_HOLDER, "LeaseGranted", token(next));
         boolean both = old.isValid() && next.isValid();
         boolean accepted = values.write(next, "new").accepted();
-        stage.mark(SECOND, accepted ? "WriteAccepted" : "WriteRefused", token(next));
+        context.addToTimeline(
+            SECOND_HOLDER, accepted ? "WriteAccepted" : "WriteRefused", token(next));
         FenceOutcome late = values.write(old, "stale");
-        stage.mark(FIRST, late.accepted() ? "WriteAccepted" : "WriteRefused", token(old));
-        return finding(
+        context.addToTimeline(
+            FIRST_HOLDER, late.accepted() ? "WriteAccepted" : "WriteRefused", token(old));
+        return toResult(
             Verdicts.twoHolders(
                 both,
                 old.fencingToken(),
@@ -103,14 +106,14 @@ final class TwoHolders implements Experiment {
 
   private static LeaseLock lock(RedisServerProcess server) {
     // The server is local, so a slow connection only means that the machine is busy.
-    return LeaseLock.newBuilder().store(server.uri()).connectTimeout(CONNECT_MAX).build();
+    return LeaseLock.newBuilder().store(server.uri()).connectTimeout(CONNECT_TIMEOUT).build();
   }
 
   private static String token(Lease lease) {
     return "fencing token " + lease.fencingToken();
   }
 
-  private static Lease held(LeaseLock lock) {
+  private static Lease acquire(LeaseLock lock) {
     Optional<Lease> lease =
         lock.tryAcquire(
             "job", LeaseOptions.defaults().leaseTime(LEASE).waitTime(Duration.ofSeconds(30)));
@@ -118,16 +121,16 @@ final class TwoHolders implements Experiment {
   }
 
   /** Returns the result of a lock experiment, which has no loads or reads to count. */
-  static Finding finding(Verdict verdict) {
-    return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, verdict, null);
+  static RunResult toResult(Verdict verdict) {
+    return new RunResult(0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, verdict, null);
   }
 
   /** The protected resource: a Redis server with one fenced and one unfenced key. */
-  private static final class Values implements AutoCloseable {
+  private static final class ProtectedResource implements AutoCloseable {
     private final RedisClient client;
     private final StatefulRedisConnection<byte[], byte[]> connection;
 
-    Values(RedisServerProcess server) {
+    ProtectedResource(RedisServerProcess server) {
       client = RedisClient.create(server.uri());
       connection = client.connect(ByteArrayCodec.INSTANCE);
     }

@@ -7,11 +7,11 @@ package dev.paddock.cli.demo;
 /**
  * Whether an experiment had its expected outcome.
  *
- * @param excusable whether a stalled process could explain the failure, such as an extra load after
- *     a lost lease; never true for an outdated or missing value
+ * @param explainedByStall whether a stalled process could explain the failure, such as an extra
+ *     load after a lost lease; never true for an outdated or missing value
  * @param observed a description of what happened
  */
-record Verdict(boolean met, boolean excusable, String observed) {
+record Verdict(boolean met, boolean explainedByStall, String observed) {
   Verdict(boolean met, String observed) {
     this(met, false, observed);
   }

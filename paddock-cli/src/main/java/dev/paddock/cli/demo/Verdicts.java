@@ -22,44 +22,45 @@ final class Verdicts {
   static final int UNPROTECTED_PERCENT = 80;
 
   /** Added to time limits to allow for a busy machine. */
-  static final long GENEROUS_MILLIS = 3000;
+  static final long SLACK_MILLIS = 3000;
 
   /** Allows for Redis rounding times to milliseconds. */
   private static final long ROUNDING_MICROS = 2000;
 
   private Verdicts() {}
 
-  static int unprotectedLoads(int callers) {
+  static int minUnprotectedLoads(int callers) {
     return (callers * UNPROTECTED_PERCENT + 99) / 100;
   }
 
   static Verdict unprotected(int callers, int loads) {
-    boolean met = loads >= unprotectedLoads(callers);
-    return new Verdict(met, !met, count(loads, "load") + " for " + callers + " callers");
+    boolean met = loads >= minUnprotectedLoads(callers);
+    return new Verdict(met, !met, pluralize(loads, "load") + " for " + callers + " callers");
   }
 
   static Verdict inProcess(int processes, int loads, int mostInOneProcess) {
     return new Verdict(
         loads == processes && mostInOneProcess == 1,
         loads < processes,
-        count(loads, "load") + ", at most " + mostInOneProcess + " in a process");
+        pluralize(loads, "load") + ", at most " + mostInOneProcess + " in a process");
   }
 
   static Verdict checkThenSet(int loads) {
-    return new Verdict(loads > 1, loads == 1, count(loads, "load") + " under one lock");
+    return new Verdict(loads > 1, loads == 1, pluralize(loads, "load") + " under one lock");
   }
 
   static Verdict recipe(int callers, int loads, int answered) {
-    return new Verdict(loads == 1 && answered == callers, served(callers, loads, answered));
+    return new Verdict(loads == 1 && answered == callers, describeLoads(callers, loads, answered));
   }
 
   static Verdict recipeShortLock(int callers, int loads, int answered) {
     boolean safe = answered == callers;
-    return new Verdict(loads > 1 && safe, loads == 1 && safe, served(callers, loads, answered));
+    return new Verdict(
+        loads > 1 && safe, loads == 1 && safe, describeLoads(callers, loads, answered));
   }
 
-  private static String served(int callers, int loads, int answered) {
-    return count(loads, "load") + "; " + answered + " of " + callers + " answered";
+  private static String describeLoads(int callers, int loads, int answered) {
+    return pluralize(loads, "load") + "; " + answered + " of " + callers + " answered";
   }
 
   static Verdict setnxThenExpire(long lockTtlMillis, int answered, int callers, long patience) {
@@ -73,59 +74,60 @@ final class Verdicts {
   }
 
   /** Returns how many locks could be granted during these loads if each lasted its full lease. */
-  static int locksOnePerLease(List<Load> loads, long leaseMillis) {
+  static int maxLockGrants(List<Load> loads, long leaseMillis) {
     if (loads.isEmpty()) {
       return 0;
     }
-    long firstMicros = loads.stream().mapToLong(Load::askedMicros).min().orElseThrow();
+    long firstMicros = loads.stream().mapToLong(Load::requestedMicros).min().orElseThrow();
     long lastMicros = loads.stream().mapToLong(Load::beganMicros).max().orElseThrow();
     return (int) ((lastMicros - firstMicros) / (leaseMillis * 1000)) + 1;
   }
 
   /** Returns the maximum number of concurrent loads if each lock lasts its full lease. */
-  static int overlapOnePerLease(List<Load> loads, long leaseMillis) {
+  static int maxConcurrentHolders(List<Load> loads, long leaseMillis) {
     return (int) (longestMicros(loads) / (leaseMillis * 1000)) + 1;
   }
 
   private static long longestMicros(List<Load> loads) {
-    return loads.stream().mapToLong(Load::longestMicros).max().orElse(0);
+    return loads.stream().mapToLong(Load::elapsedSinceRequestMicros).max().orElse(0);
   }
 
   static Verdict plainDel(List<Load> loads, long leaseMillis) {
-    int bound = locksOnePerLease(loads, leaseMillis);
+    int bound = maxLockGrants(loads, leaseMillis);
     return new Verdict(
         loads.size() > bound,
-        count(loads.size(), "load")
+        pluralize(loads.size(), "load")
             + " in the time of "
-            + count(bound, "lease")
+            + pluralize(bound, "lease")
             + "; "
-            + Measures.mostAtOnce(loads)
+            + Statistics.peakConcurrency(loads)
             + " concurrent");
   }
 
   static Verdict tokenRelease(List<Load> loads, long leaseMillis) {
-    int locks = locksOnePerLease(loads, leaseMillis);
-    int overlap = overlapOnePerLease(loads, leaseMillis);
+    int locks = maxLockGrants(loads, leaseMillis);
+    int overlap = maxConcurrentHolders(loads, leaseMillis);
     return new Verdict(
-        !loads.isEmpty() && loads.size() <= locks && Measures.mostAtOnce(loads) <= overlap,
-        count(loads.size(), "load")
+        !loads.isEmpty() && loads.size() <= locks && Statistics.peakConcurrency(loads) <= overlap,
+        pluralize(loads.size(), "load")
             + " in the time of "
-            + count(locks, "lease")
+            + pluralize(locks, "lease")
             + "; "
-            + Measures.mostAtOnce(loads)
+            + Statistics.peakConcurrency(loads)
             + " concurrent, where the longest load ("
             + TimeUnit.MICROSECONDS.toMillis(longestMicros(loads))
             + " ms) allows "
             + overlap);
   }
 
-  static Verdict paddockWait(int callers, int loads, List<Report.Answer> answers, long renewals) {
-    int answered = Measures.withValue(answers);
+  static Verdict paddockWait(
+      int callers, int loads, List<WorkerMessage.ReadResult> readResults, long renewals) {
+    int answered = Statistics.countWithValue(readResults);
     boolean safe = answered == callers;
     return new Verdict(
         loads == 1 && safe,
         loads > 1 && safe,
-        count(loads, "load")
+        pluralize(loads, "load")
             + ", lease renewed "
             + (renewals == 1 ? "once" : renewals + " times")
             + "; "
@@ -136,13 +138,17 @@ final class Verdicts {
   }
 
   static Verdict paddockStale(
-      int callers, int loads, int staleAnswers, List<Report.Answer> answers, long waited) {
-    int answered = Measures.withValue(answers);
+      int callers,
+      int loads,
+      int staleAnswers,
+      List<WorkerMessage.ReadResult> readResults,
+      long waited) {
+    int answered = Statistics.countWithValue(readResults);
     boolean safe = waited == 0 && answered == callers && staleAnswers > 0;
     return new Verdict(
         loads == 1 && safe,
         loads > 1 && safe,
-        count(loads, "load")
+        pluralize(loads, "load")
             + "; "
             + staleAnswers
             + " stale, "
@@ -155,17 +161,21 @@ final class Verdicts {
   }
 
   static long killedLimitMillis(Settings settings) {
-    return settings.leaseMillis() + settings.loadMillis() + GENEROUS_MILLIS;
+    return settings.leaseMillis() + settings.loadMillis() + SLACK_MILLIS;
   }
 
   static Verdict paddockKilled(
-      int survivors, List<Load> loads, List<Report.Answer> answers, long lastMillis, long limit) {
-    int answered = Measures.withValue(answers);
+      int survivors,
+      List<Load> loads,
+      List<WorkerMessage.ReadResult> readResults,
+      long lastMillis,
+      long limit) {
+    int answered = Statistics.countWithValue(readResults);
     boolean safe = answered == survivors && lastMillis <= limit;
     return new Verdict(
         loads.size() == 2 && safe,
         loads.size() > 2 && safe,
-        count(loads.size(), "load")
+        pluralize(loads.size(), "load")
             + "; "
             + answered
             + " of "
@@ -201,7 +211,7 @@ final class Verdicts {
   }
 
   static Verdict paddockInvalidated(
-      int outdated, int answers, int recipeOutdated, int recipeAnswers, List<String> fills) {
+      int outdated, int readResults, int recipeOutdated, int recipeAnswers, List<String> fills) {
     boolean safe = outdated == 0 && recipeOutdated > 0;
     return new Verdict(
         safe
@@ -211,7 +221,7 @@ final class Verdicts {
         safe && fills.size() > 2,
         outdated
             + " old answers of "
-            + answers
+            + readResults
             + ", fills "
             + String.join(", ", fills)
             + "; cache-aside with DEL: "
@@ -221,28 +231,32 @@ final class Verdicts {
   }
 
   static Verdict paddockChurn(
-      int outdated, int answers, int errors, int invalidations, long stored, boolean present) {
+      int outdated, int readResults, int errors, int invalidations, long stored, boolean present) {
     return new Verdict(
-        outdated == 0 && errors == 0 && answers > 0 && stored == 0 && !present,
+        outdated == 0 && errors == 0 && readResults > 0 && stored == 0 && !present,
         outdated
             + " too old of "
-            + answers
+            + readResults
             + " answers, "
-            + count(errors, "error")
+            + pluralize(errors, "error")
             + ", "
-            + count(invalidations, "invalidation")
+            + pluralize(invalidations, "invalidation")
             + "; "
-            + (stored == 0 && !present ? "nothing stored" : count(stored, "fill") + " stored"));
+            + (stored == 0 && !present ? "nothing stored" : pluralize(stored, "fill") + " stored"));
   }
 
   static Verdict paddockMigrated(
-      int callers, int loads, List<Report.Answer> answers, boolean stored, boolean arrived) {
-    int answered = Measures.withValue(answers);
+      int callers,
+      int loads,
+      List<WorkerMessage.ReadResult> readResults,
+      boolean stored,
+      boolean arrived) {
+    int answered = Statistics.countWithValue(readResults);
     boolean safe = answered == callers && stored && arrived;
     return new Verdict(
         loads == 1 && safe,
         loads > 1 && safe,
-        count(loads, "load")
+        pluralize(loads, "load")
             + "; "
             + answered
             + " of "
@@ -259,19 +273,20 @@ final class Verdicts {
    *
    * @param callers the number of callers in each of the two rounds
    * @param outdated the number of reads that returned an invalidated value
-   * @param awayMillis how long the workers took to reach the new primary; reported but not checked
+   * @param reconnectMillis how long the workers took to reach the new primary; reported but not
+   *     checked
    */
   static Verdict paddockFailover(
       int callers,
       List<Load> loads,
-      List<Report.Answer> answers,
+      List<WorkerMessage.ReadResult> readResults,
       int loadsAfter,
-      List<Report.Answer> answersAfter,
+      List<WorkerMessage.ReadResult> answersAfter,
       int outdated,
-      long awayMillis) {
-    int answered = Measures.withValue(answers);
-    int answeredAfter = Measures.withValue(answersAfter);
-    int together = Measures.mostAtOnceInOneProcess(loads);
+      long reconnectMillis) {
+    int answered = Statistics.countWithValue(readResults);
+    int answeredAfter = Statistics.countWithValue(answersAfter);
+    int together = Statistics.peakConcurrencyPerProcess(loads);
     boolean safe =
         answered == callers && answeredAfter == callers && together == 1 && outdated == 0;
     return new Verdict(
@@ -281,47 +296,52 @@ final class Verdicts {
             + " of "
             + callers
             + " answered with "
-            + count(loads.size(), "load")
+            + pluralize(loads.size(), "load")
             + ", at most "
             + together
             + " concurrent per process; reached the new master after "
-            + awayMillis
+            + reconnectMillis
             + " ms, then "
             + answeredAfter
             + " of "
             + callers
             + " with "
-            + count(loadsAfter, "load")
+            + pluralize(loadsAfter, "load")
             + (outdated == 0 ? "" : ", " + outdated + " too old"));
   }
 
-  static Verdict freeLock(List<Load> loads) {
-    int most = Measures.mostAtOnce(loads);
+  static Verdict customLock(List<Load> loads) {
+    int most = Statistics.peakConcurrency(loads);
     return new Verdict(
-        most == 1, most > 1, count(loads.size(), "load") + ", " + most + " concurrent");
+        most == 1, most > 1, pluralize(loads.size(), "load") + ", " + most + " concurrent");
   }
 
   /**
-   * Checks a {@link FreeRun}.
+   * Checks a {@link CustomExperiment}.
    *
    * @param allowed the maximum number of loads
    * @param retryLater the name of the exception that counts as an answer, because it gives a retry
    *     time
    * @param outdated the number of reads that returned an invalidated value
    */
-  static Verdict free(
-      int loads, int allowed, List<Report.Answer> answers, String retryLater, int outdated) {
-    int answered = Measures.withValue(answers);
-    int later = (int) answers.stream().filter(a -> retryLater.equals(a.error())).count();
-    boolean safe = answered + later == answers.size() && !answers.isEmpty() && outdated == 0;
+  static Verdict custom(
+      int loads,
+      int allowed,
+      List<WorkerMessage.ReadResult> readResults,
+      String retryLater,
+      int outdated) {
+    int answered = Statistics.countWithValue(readResults);
+    int later = (int) readResults.stream().filter(a -> retryLater.equals(a.error())).count();
+    boolean safe =
+        answered + later == readResults.size() && !readResults.isEmpty() && outdated == 0;
     return new Verdict(
         loads <= allowed && safe,
         loads > allowed && safe,
-        count(loads, "load")
+        pluralize(loads, "load")
             + "; "
             + answered
             + " of "
-            + answers.size()
+            + readResults.size()
             + " answered"
             + (later == 0 ? "" : ", " + later + " given a retry time")
             + "; "
@@ -371,7 +391,7 @@ final class Verdicts {
    * @param refusedMillis how long an acquire took to fail without a majority; negative if it
    *     succeeded
    */
-  static Verdict lostMinority(
+  static Verdict redlockServerLoss(
       boolean kept,
       LeaseOutcome outcome,
       long oldToken,
@@ -394,25 +414,25 @@ final class Verdicts {
   }
 
   /** When a load started, relative to the failed load before it. */
-  enum NextLoad {
-    IN_TIME,
-    TOO_SOON,
+  enum RetryTiming {
+    AFTER_BACKOFF,
+    DURING_BACKOFF,
     /** The failed load was still running, so it must have lost its lease. */
-    BESIDE
+    OVERLAPPING
   }
 
   /** Classifies each load that followed a failed one. The loads must be in start order. */
-  static Set<NextLoad> nextLoads(List<Load> loads, long coolDownMillis) {
-    Set<NextLoad> found = EnumSet.noneOf(NextLoad.class);
+  static Set<RetryTiming> retryTimings(List<Load> loads, long coolDownMillis) {
+    Set<RetryTiming> found = EnumSet.noneOf(RetryTiming.class);
     for (int i = 1; i < loads.size(); i++) {
       if (loads.get(i - 1).failed()) {
         long pauseMicros = loads.get(i).beganMicros() - loads.get(i - 1).endedMicros();
         found.add(
             pauseMicros < 0
-                ? NextLoad.BESIDE
+                ? RetryTiming.OVERLAPPING
                 : pauseMicros + ROUNDING_MICROS < coolDownMillis * 1000
-                    ? NextLoad.TOO_SOON
-                    : NextLoad.IN_TIME);
+                    ? RetryTiming.DURING_BACKOFF
+                    : RetryTiming.AFTER_BACKOFF);
       }
     }
     return found;
@@ -429,7 +449,7 @@ final class Verdicts {
    */
   static Verdict paddockFailing(
       int callers,
-      List<Report.Answer> cold,
+      List<WorkerMessage.ReadResult> cold,
       int staleExpected,
       int stale,
       int recovered,
@@ -438,10 +458,10 @@ final class Verdicts {
     int failures =
         (int)
             cold.stream().filter(a -> "dev.paddock.LoadFailedException".equals(a.error())).count();
-    Set<NextLoad> next = EnumSet.noneOf(NextLoad.class);
-    loads.forEach(ofCell -> next.addAll(nextLoads(ofCell, coolDownMillis)));
-    boolean apart = !next.contains(NextLoad.TOO_SOON);
-    boolean alone = !next.contains(NextLoad.BESIDE);
+    Set<RetryTiming> next = EnumSet.noneOf(RetryTiming.class);
+    loads.forEach(ofCell -> next.addAll(retryTimings(ofCell, coolDownMillis)));
+    boolean apart = !next.contains(RetryTiming.DURING_BACKOFF);
+    boolean alone = !next.contains(RetryTiming.OVERLAPPING);
     boolean served =
         failures == callers
             && stale == staleExpected
@@ -460,7 +480,7 @@ final class Verdicts {
   }
 
   /** Returns the remark for a run whose earlier attempts were discarded because of stalls. */
-  static String heldUpBefore(int run) {
+  static String retriedRemark(int run) {
     return "run "
         + run
         + "; "
@@ -469,7 +489,7 @@ final class Verdicts {
   }
 
   /** Returns the remark for an experiment that stalled in every attempt. */
-  static String allHeldUp(int runs, long millis) {
+  static String inconclusiveRemark(int runs, long millis) {
     return "inconclusive, the machine is too busy: a process stalled in each of "
         + runs
         + " runs, in the last for "
@@ -477,7 +497,7 @@ final class Verdicts {
         + " ms";
   }
 
-  private static String count(long number, String noun) {
+  private static String pluralize(long number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 }

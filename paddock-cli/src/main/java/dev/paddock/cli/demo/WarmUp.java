@@ -13,41 +13,41 @@ import java.util.Set;
  * A round of reads that loads classes and opens connections before measurements begin.
  *
  * @param callers the number of callers in each process
- * @param patienceMillis how long a hand-written recipe retries before it gives up
+ * @param timeoutMillis how long a hand-written recipe retries before it gives up
  */
-record WarmUp(Strategy strategy, int callers, long patienceMillis) {
+record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
   /** Longer than any experiment may take. */
-  static final long NO_HURRY_MILLIS = 600_000;
+  static final long LONG_TIMEOUT_MILLIS = 600_000;
 
   /** A lock serializes its callers, so more of them would only slow the warm-up down. */
-  private static final int CALLERS_OF_A_LOCK = 2;
+  private static final int LOCK_CALLERS = 2;
 
-  private static final long PATIENCE_WITH_A_LOCK_MILLIS = 300;
+  private static final long LOCK_TIMEOUT_MILLIS = 300;
 
   /** Returns the warm-up rounds that cover the experiments' strategies. */
   static List<WarmUp> of(Collection<Experiment> experiments, Settings settings) {
     Set<Strategy> strategies = EnumSet.noneOf(Strategy.class);
     experiments.forEach(
         experiment ->
-            experiment.strategies().forEach(strategy -> strategies.add(standIn(strategy))));
+            experiment.strategies().forEach(strategy -> strategies.add(representative(strategy))));
     return strategies.stream()
         .map(
             strategy ->
                 strategy == Strategy.TOKEN_RELEASE
-                    ? new WarmUp(strategy, CALLERS_OF_A_LOCK, PATIENCE_WITH_A_LOCK_MILLIS)
-                    : new WarmUp(strategy, settings.callers(), NO_HURRY_MILLIS))
+                    ? new WarmUp(strategy, LOCK_CALLERS, LOCK_TIMEOUT_MILLIS)
+                    : new WarmUp(strategy, settings.callers(), LONG_TIMEOUT_MILLIS))
         .toList();
   }
 
   /** Maps strategies that share most of their code to a single one to warm up. */
-  private static Strategy standIn(Strategy strategy) {
+  private static Strategy representative(Strategy strategy) {
     return switch (strategy) {
       case UNPROTECTED, IN_PROCESS -> Strategy.UNPROTECTED;
       case RECIPE, RECIPE_PLAIN_DEL -> Strategy.RECIPE;
       case CHECK_THEN_SET, SETNX_THEN_EXPIRE, PLAIN_DEL, TOKEN_RELEASE -> Strategy.TOKEN_RELEASE;
       case PADDOCK_FRESH,
           PADDOCK_STALE,
-          PADDOCK_IMPATIENT,
+          PADDOCK_SHORT_WAIT,
           PADDOCK_SHORT_TTL,
           PADDOCK_EARLY_REFRESH ->
           Strategy.PADDOCK_FRESH;

@@ -7,7 +7,7 @@ package dev.paddock.cli.demo;
 import dev.paddock.CacheEvent;
 import dev.paddock.Paddock;
 import dev.paddock.StoreException;
-import dev.paddock.cli.process.Instructions;
+import dev.paddock.cli.process.InstructionReader;
 import dev.paddock.cli.process.Json;
 import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.cluster.api.sync.RedisClusterCommands;
@@ -38,15 +38,15 @@ import picocli.CommandLine.Command;
 @Command(name = "worker", hidden = true)
 public final class WorkerCommand implements Callable<Integer> {
   /** Generous, because all workers start together, possibly on few cores. */
-  private static final Duration CONNECT_MAX = Duration.ofSeconds(30);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final long SEED_AGAIN_MILLIS = 20;
+  private static final long SEED_RETRY_MILLIS = 20;
 
   private final ReentrantLock outputLock = new ReentrantLock();
-  private final ConcurrentMap<Long, Callers> runs = new ConcurrentHashMap<>();
+  private final ConcurrentMap<Long, Callers> activeRounds = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Map<String, LongAdder>> events = new ConcurrentHashMap<>();
-  private final Set<String> cellsOfManyKeys = ConcurrentHashMap.newKeySet();
-  private final AtomicReference<@Nullable String> beingSeeded = new AtomicReference<>();
+  private final Set<String> coldStartCaches = ConcurrentHashMap.newKeySet();
+  private final AtomicReference<@Nullable String> cacheBeingSeeded = new AtomicReference<>();
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
           task -> {
@@ -60,36 +60,43 @@ public final class WorkerCommand implements Callable<Integer> {
     PrintStream output = System.out;
     // Keep other output out of the JSON stream.
     System.setOut(System.err);
-    Instructions<Order> orders =
-        Instructions.hear(
-            System.in, Order.class, order -> order instanceof Order.Bye, WorkerCommand::servers);
-    Order.Hello hello = (Order.Hello) orders.next();
-    try (Redis redis = Redis.connect(hello.redisUri());
+    InstructionReader<Instruction> instructions =
+        InstructionReader.start(
+            System.in,
+            Instruction.class,
+            instruction -> instruction instanceof Instruction.Exit,
+            WorkerCommand::serverPids);
+    Instruction.Init init = (Instruction.Init) instructions.next();
+    try (RedisConnection redis = RedisConnection.connect(init.redisUri());
         Paddock paddock =
             Paddock.newBuilder()
-                .store(hello.redisUri())
-                .connectTimeout(CONNECT_MAX)
-                .listener(event -> noteEvent(output, event, hello.watched()))
+                .store(init.redisUri())
+                .connectTimeout(CONNECT_TIMEOUT)
+                .listener(event -> onEvent(output, event, init.watched()))
                 .build()) {
-      Consumer<Report.Mark> marks = hello.watched() ? mark -> send(output, mark) : mark -> {};
-      Source source = new Source(hello.process(), report -> send(output, report), marks);
-      Worker worker = new Worker(output, hello, redis.commands(), paddock, source, marks);
-      send(output, new Report.Ready());
-      for (Order order = orders.next(); !(order instanceof Order.Bye); order = orders.next()) {
-        worker.take(order);
+      Consumer<WorkerMessage.TimelineEvent> timeline =
+          init.watched() ? mark -> send(output, mark) : mark -> {};
+      SimulatedDatabase database =
+          new SimulatedDatabase(init.process(), message -> send(output, message), timeline);
+      Worker worker = new Worker(output, init, redis.commands(), paddock, database, timeline);
+      send(output, new WorkerMessage.Ready());
+      for (Instruction instruction = instructions.next();
+          !(instruction instanceof Instruction.Exit);
+          instruction = instructions.next()) {
+        worker.execute(instruction);
       }
     }
     return 0;
   }
 
-  private static @Nullable List<Long> servers(Order order) {
-    return order instanceof Order.Hello hello
-        ? hello.redisPids()
-        : order instanceof Order.Outlive outlive ? outlive.redisPids() : null;
+  private static @Nullable List<Long> serverPids(Instruction instruction) {
+    return instruction instanceof Instruction.Init init
+        ? init.redisPids()
+        : instruction instanceof Instruction.UpdateServerPids update ? update.redisPids() : null;
   }
 
-  private void send(PrintStream output, Report report) {
-    String line = Json.write(report);
+  private void send(PrintStream output, WorkerMessage message) {
+    String line = Json.write(message);
     outputLock.lock();
     try {
       output.println(line);
@@ -99,160 +106,167 @@ public final class WorkerCommand implements Callable<Integer> {
     }
   }
 
-  private void noteEvent(PrintStream output, CacheEvent event, boolean watched) {
+  private void onEvent(PrintStream output, CacheEvent event, boolean watched) {
     // Reporting the leases and fills of thousands of keys would slow the loads being measured.
-    if (cellsOfManyKeys.contains(event.cache())) {
+    if (coldStartCaches.contains(event.cache())) {
       return;
     }
     // The stall meter's probes and the seeding of the cache are not part of the experiment.
     if (watched
-        && !event.cache().equals(StallMeter.NAME)
-        && !event.cache().equals(beingSeeded.get())) {
-      Report.Mark mark = Marks.of(event, WallClock.micros());
+        && !event.cache().equals(StallMeter.CACHE_NAME)
+        && !event.cache().equals(cacheBeingSeeded.get())) {
+      WorkerMessage.TimelineEvent mark = TimelineEvents.of(event, WallClock.micros());
       if (mark != null) {
         send(output, mark);
       }
     }
     events
-        .computeIfAbsent(event.cache(), cell -> new ConcurrentHashMap<>())
+        .computeIfAbsent(event.cache(), cacheName -> new ConcurrentHashMap<>())
         .computeIfAbsent(event.getClass().getSimpleName(), name -> new LongAdder())
         .increment();
     if (event instanceof CacheEvent.FillEnded fill) {
       String outcome = fill.outcome() == null ? "UNKNOWN" : fill.outcome().name();
-      send(output, new Report.FillEnded(fill.cache(), outcome));
+      send(output, new WorkerMessage.FillEnded(fill.cache(), outcome));
     }
   }
 
-  private Map<String, Long> eventCounts(Cell cell) {
+  private Map<String, Long> eventCounts(CacheSpec spec) {
     Map<String, Long> counts = new TreeMap<>();
-    events.getOrDefault(cell.name(), Map.of()).forEach((name, n) -> counts.put(name, n.sum()));
+    events.getOrDefault(spec.name(), Map.of()).forEach((name, n) -> counts.put(name, n.sum()));
     return counts;
   }
 
   /** Executes the coordinator's instructions. */
   private final class Worker {
     private final PrintStream output;
-    private final Source source;
-    private final PaddockReading paddock;
-    private final StallMeter stalls;
-    private final Consumer<Report.Mark> marks;
-    private final Map<Strategy, Reading> readings = new EnumMap<>(Strategy.class);
+    private final SimulatedDatabase database;
+    private final PaddockReader paddock;
+    private final StallMeter stallMeter;
+    private final Consumer<WorkerMessage.TimelineEvent> timeline;
+    private final Map<Strategy, CacheReader> readers = new EnumMap<>(Strategy.class);
 
     Worker(
         PrintStream output,
-        Order.Hello hello,
+        Instruction.Init init,
         RedisClusterCommands<String, String> redis,
         Paddock connected,
-        Source source,
-        Consumer<Report.Mark> marks) {
+        SimulatedDatabase database,
+        Consumer<WorkerMessage.TimelineEvent> timeline) {
       this.output = output;
-      this.marks = marks;
-      this.source = source;
-      String prefix = hello.prefix();
-      this.stalls = new StallMeter(connected, prefix);
-      stalls.start();
-      paddock = new PaddockReading(connected, source, prefix);
-      readings.put(Strategy.UNPROTECTED, new CacheAside.Unprotected(redis, source, prefix));
-      readings.put(Strategy.IN_PROCESS, new CacheAside.InProcess(redis, source, prefix));
-      readings.put(Strategy.CHECK_THEN_SET, new CacheAside.CheckThenSet(redis, source, prefix));
-      readings.put(
+      this.timeline = timeline;
+      this.database = database;
+      String prefix = init.prefix();
+      this.stallMeter = new StallMeter(connected, prefix);
+      stallMeter.start();
+      paddock = new PaddockReader(connected, database, prefix);
+      readers.put(Strategy.UNPROTECTED, new HandWrittenReader.Unprotected(redis, database, prefix));
+      readers.put(Strategy.IN_PROCESS, new HandWrittenReader.InProcess(redis, database, prefix));
+      readers.put(
+          Strategy.CHECK_THEN_SET, new HandWrittenReader.CheckThenSet(redis, database, prefix));
+      readers.put(
           Strategy.SETNX_THEN_EXPIRE,
-          new CacheAside.SetnxThenExpire(redis, source, prefix, report -> send(output, report)));
-      readings.put(Strategy.RECIPE, new CacheAside.Recipe(redis, source, prefix, true));
-      readings.put(Strategy.RECIPE_PLAIN_DEL, new CacheAside.Recipe(redis, source, prefix, false));
-      readings.put(Strategy.PLAIN_DEL, new CacheAside.Lock(redis, source, prefix, false));
-      readings.put(Strategy.TOKEN_RELEASE, new CacheAside.Lock(redis, source, prefix, true));
-      readings.put(Strategy.PADDOCK_FRESH, paddock);
-      readings.put(Strategy.PADDOCK_STALE, paddock.allowingStale());
-      readings.put(Strategy.PADDOCK_IMPATIENT, paddock.impatient());
-      readings.put(Strategy.PADDOCK_ASIDE, new AsideReading(connected, source, prefix));
+          new HandWrittenReader.SetnxThenExpire(
+              redis, database, prefix, message -> send(output, message)));
+      readers.put(
+          Strategy.RECIPE, new HandWrittenReader.DoubleCheckedLock(redis, database, prefix, true));
+      readers.put(
+          Strategy.RECIPE_PLAIN_DEL,
+          new HandWrittenReader.DoubleCheckedLock(redis, database, prefix, false));
+      readers.put(
+          Strategy.PLAIN_DEL, new HandWrittenReader.LockOnly(redis, database, prefix, false));
+      readers.put(
+          Strategy.TOKEN_RELEASE, new HandWrittenReader.LockOnly(redis, database, prefix, true));
+      readers.put(Strategy.PADDOCK_FRESH, paddock);
+      readers.put(Strategy.PADDOCK_STALE, paddock.allowingStale());
+      readers.put(Strategy.PADDOCK_SHORT_WAIT, paddock.withShortWait());
+      readers.put(Strategy.PADDOCK_ASIDE, new PaddockAsideReader(connected, database, prefix));
       for (Strategy each :
           List.of(
               Strategy.PADDOCK_SHORT_TTL,
               Strategy.PADDOCK_EARLY_REFRESH,
               Strategy.PADDOCK_PROCESS_LIMIT,
               Strategy.PADDOCK_FLEET_LIMIT)) {
-        readings.put(each, paddock.as(each));
+        readers.put(each, paddock.withStrategy(each));
       }
     }
 
-    private Reading reading(Strategy strategy) {
-      Reading reading = readings.get(strategy);
-      if (reading == null) {
+    private CacheReader reader(Strategy strategy) {
+      CacheReader reader = readers.get(strategy);
+      if (reader == null) {
         throw new IllegalArgumentException("unknown strategy: " + strategy);
       }
-      return reading;
+      return reader;
     }
 
-    void take(Order order) {
-      if (order instanceof Order.Aggregation aggregation) {
-        source.behave(aggregation);
-      } else if (order instanceof Order.LetGo letGo) {
-        source.letGo(letGo);
-      } else if (order instanceof Order.EndLoad end) {
-        source.end(end);
-      } else if (order instanceof Order.InvalidationReturned returned) {
-        source.invalidationReturned(returned);
-      } else if (order instanceof Order.Run run) {
+    void execute(Instruction instruction) {
+      if (instruction instanceof Instruction.ConfigureSource config) {
+        database.configure(config);
+      } else if (instruction instanceof Instruction.UnblockLoads unblock) {
+        database.unblock(unblock);
+      } else if (instruction instanceof Instruction.EndLoad end) {
+        database.endLoad(end);
+      } else if (instruction instanceof Instruction.InvalidationReturned returned) {
+        database.invalidationReturned(returned);
+      } else if (instruction instanceof Instruction.StartRound run) {
         start(run);
-      } else if (order instanceof Order.Stop stop) {
-        Callers callers = runs.get(stop.round());
+      } else if (instruction instanceof Instruction.StopRound stop) {
+        Callers callers = activeRounds.get(stop.round());
         if (callers != null) {
           callers.stop();
         }
-      } else if (order instanceof Order.Seed seed) {
+      } else if (instruction instanceof Instruction.Seed seed) {
         inBackground(() -> seed(seed));
-      } else if (order instanceof Order.Put put) {
+      } else if (instruction instanceof Instruction.Put put) {
         inBackground(() -> put(put));
-      } else if (order instanceof Order.Invalidate invalidate) {
+      } else if (instruction instanceof Instruction.Invalidate invalidate) {
         inBackground(() -> invalidate(invalidate));
-      } else if (order instanceof Order.Peek peek) {
+      } else if (instruction instanceof Instruction.Peek peek) {
         inBackground(() -> peek(peek));
       }
     }
 
-    private void start(Order.Run run) {
+    private void start(Instruction.StartRound run) {
       if (run.strategy().readsNewKeys()) {
-        cellsOfManyKeys.add(run.cell().name());
+        coldStartCaches.add(run.spec().name());
       }
-      stalls.begin(run.cell());
+      stallMeter.begin(run.spec());
       Callers callers =
           new Callers(
               run,
-              reading(run.strategy()),
-              report -> send(output, report),
-              marks,
-              answers -> {
-                runs.remove(run.round());
+              reader(run.strategy()),
+              message -> send(output, message),
+              timeline,
+              readResults -> {
+                activeRounds.remove(run.round());
                 send(
                     output,
-                    new Report.Answered(
-                        run.round(), answers, eventCounts(run.cell()), stalls.end()));
+                    new WorkerMessage.RoundEnded(
+                        run.round(), readResults, eventCounts(run.spec()), stallMeter.end()));
               });
-      runs.put(run.round(), callers);
+      activeRounds.put(run.round(), callers);
       callers.start(threads);
     }
 
-    private void seed(Order.Seed seed) throws InterruptedException {
-      Leaderboard value = source.earlier();
-      beingSeeded.set(seed.cell().name());
+    private void seed(Instruction.Seed seed) throws InterruptedException {
+      Leaderboard value = database.seedValue();
+      cacheBeingSeeded.set(seed.spec().name());
       try {
-        while (!isSeeded(seed, value)) {
-          TimeUnit.MILLISECONDS.sleep(SEED_AGAIN_MILLIS);
+        while (!trySeed(seed, value)) {
+          TimeUnit.MILLISECONDS.sleep(SEED_RETRY_MILLIS);
         }
       } finally {
-        beingSeeded.set(null);
+        cacheBeingSeeded.set(null);
       }
-      send(output, new Report.Seeded(seed.cell().name(), value.version()));
+      send(output, new WorkerMessage.Seeded(seed.spec().name(), value.version()));
     }
 
     /**
      * Tries to seed the cache. The caller retries until the coordinator's deadline ends this
      * process.
      */
-    private boolean isSeeded(Order.Seed seed, Leaderboard value) throws InterruptedException {
+    private boolean trySeed(Instruction.Seed seed, Leaderboard value) throws InterruptedException {
       try {
-        reading(seed.strategy()).seedExpired(seed.cell(), value);
+        reader(seed.strategy()).seedExpired(seed.spec(), value);
         return true;
       } catch (StoreException e) {
         // The machine is probably busy. Retrying is harmless, because measurement has not begun.
@@ -260,28 +274,28 @@ public final class WorkerCommand implements Callable<Integer> {
       }
     }
 
-    private void put(Order.Put put) {
-      Leaderboard value = source.earlier();
-      paddock.as(put.strategy()).put(put.cell(), value);
-      send(output, new Report.Seeded(put.cell().name(), value.version()));
+    private void put(Instruction.Put put) {
+      Leaderboard value = database.seedValue();
+      paddock.withStrategy(put.strategy()).put(put.spec(), value);
+      send(output, new WorkerMessage.Seeded(put.spec().name(), value.version()));
     }
 
-    private void peek(Order.Peek peek) {
+    private void peek(Instruction.Peek peek) {
       long version;
       try {
-        version = paddock.storedVersion(peek.cell());
+        version = paddock.storedVersion(peek.spec());
       } catch (StoreException e) {
-        version = Report.Peeked.UNREACHABLE;
+        version = WorkerMessage.StoredVersion.UNREACHABLE;
       }
-      send(output, new Report.Peeked(peek.cell().name(), version));
+      send(output, new WorkerMessage.StoredVersion(peek.spec().name(), version));
     }
 
-    private void invalidate(Order.Invalidate invalidate) {
+    private void invalidate(Instruction.Invalidate invalidate) {
       long beganMicros = WallClock.micros();
-      reading(invalidate.strategy()).invalidate(invalidate.cell());
+      reader(invalidate.strategy()).invalidate(invalidate.spec());
       send(
           output,
-          new Report.Invalidated(invalidate.cell().name(), beganMicros, WallClock.micros()));
+          new WorkerMessage.Invalidated(invalidate.spec().name(), beganMicros, WallClock.micros()));
     }
 
     private void inBackground(Task task) {
@@ -292,7 +306,7 @@ public final class WorkerCommand implements Callable<Integer> {
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
             } catch (RuntimeException e) {
-              send(output, new Report.Trouble(e.toString()));
+              send(output, new WorkerMessage.Failed(e.toString()));
             }
           });
     }

@@ -24,9 +24,9 @@ final class WorkerProcess {
   }
 
   /** Starts a worker JVM without waiting for it to be ready. */
-  static WorkerProcess start(Order.Hello hello, Journal journal, PrintStream complaints)
+  static WorkerProcess start(Instruction.Init init, Journal journal, PrintStream stderr)
       throws IOException {
-    int number = hello.process();
+    int number = init.process();
     ChildJvm process =
         Subcommands.start(
             "process " + number,
@@ -34,22 +34,23 @@ final class WorkerProcess {
             new ChildJvm.Listener() {
               @Override
               public void line(String line) {
-                journal.add(number, Json.read(line, Report.class));
+                journal.add(number, Json.read(line, WorkerMessage.class));
               }
 
               @Override
               public void garbled(String message) {
-                journal.add(number, new Report.Trouble("its reports can't be read: " + message));
+                journal.add(
+                    number, new WorkerMessage.Failed("its reports can't be read: " + message));
               }
 
               @Override
               public void gone() {
-                journal.add(number, new Report.Gone());
+                journal.add(number, new WorkerMessage.Exited());
               }
             },
-            complaints);
+            stderr);
     WorkerProcess worker = new WorkerProcess(number, journal, process);
-    worker.send(hello);
+    worker.send(init);
     return worker;
   }
 
@@ -61,9 +62,9 @@ final class WorkerProcess {
     return process.isAlive();
   }
 
-  void send(Order order) {
+  void send(Instruction instruction) {
     try {
-      process.say(Json.write(order));
+      process.say(Json.write(instruction));
     } catch (IOException e) {
       throw new DemoException("cannot send to process " + number + ": " + e.getMessage(), e);
     }
@@ -72,25 +73,25 @@ final class WorkerProcess {
   void kill() throws InterruptedException {
     long atMicros = WallClock.micros();
     process.kill();
-    journal.mark(number, "", "Killed", atMicros, "SIGKILL");
+    journal.addToTimeline(number, "", "Killed", atMicros, "SIGKILL");
   }
 
   void pause() throws IOException {
     process.pause();
-    journal.mark(number, "", "Paused", "SIGSTOP");
+    journal.addToTimeline(number, "", "Paused", "SIGSTOP");
   }
 
   void resume() throws IOException, InterruptedException {
-    journal.mark(number, "", "Resumed", "SIGCONT");
+    journal.addToTimeline(number, "", "Resumed", "SIGCONT");
     process.resume();
   }
 
-  void sayGoodbye() {
-    process.sayGoodbye(Json.write(new Order.Bye()));
+  void requestExit() {
+    process.sayGoodbye(Json.write(new Instruction.Exit()));
   }
 
   /** Waits for the worker to exit, and kills it if that takes too long. */
-  void awaitEnd() {
+  void awaitExit() {
     process.awaitEnd();
   }
 

@@ -6,7 +6,8 @@ package dev.paddock.cli.demo;
 
 /** The traffic pattern of an experiment. Only results with the same workload are comparable. */
 enum Workload {
-  HERD("Cache stampede", "One key expires and every caller reads it once, all at the same moment."),
+  STAMPEDE(
+      "Cache stampede", "One key expires and every caller reads it once, all at the same moment."),
   FAULTS(
       "Faults",
       "Callers read one key while a fault is injected. Each experiment has a"
@@ -14,7 +15,7 @@ enum Workload {
   CONTENTION(
       "Lock contention (different workload)",
       "No cache: callers keep asking for one lock for "
-          + UnsharedLoads.LOADS_LONG
+          + LockContention.DURATION_IN_LOADS
           + " load times, and every holder loads. Compare these only with each other."),
   LEASES("Distributed locks", "No cache and no loads: a lease is held while servers fail."),
   HOT_KEY(
@@ -22,7 +23,7 @@ enum Workload {
       "Each process reads one key "
           + EarlyRefresh.READS_PER_SECOND
           + " times per second for "
-          + SteadyTraffic.SECONDS
+          + SteadyTraffic.DURATION_SECONDS
           + " s. Its TTL is "
           + EarlyRefresh.TIME_TO_LIVE_MILLIS / 1000
           + " s, and a load takes "
@@ -33,7 +34,7 @@ enum Workload {
       "Each process reads one missing key "
           + Overload.READS_PER_SECOND
           + " times per second for "
-          + SteadyTraffic.SECONDS
+          + SteadyTraffic.DURATION_SECONDS
           + " s, and the source stalls for the first "
           + Overload.STALL_SECONDS
           + " s. A query takes "
@@ -49,7 +50,7 @@ enum Workload {
           + " different uncached keys in all. A load takes "
           + ColdStart.LOAD_MILLIS
           + " ms. The limit is "
-          + ColdStart.LIMIT
+          + ColdStart.LOAD_LIMIT
           + " concurrent loads: per process in the control, otherwise fleet-wide with a "
           + ColdStart.LEASE_MILLIS / 1000
           + " s lease.");

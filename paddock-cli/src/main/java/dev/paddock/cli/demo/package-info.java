@@ -3,12 +3,12 @@
  * several JVMs.
  *
  * <ul>
- *   <li>{@code Catalogue} lists the experiments, and {@code Verdicts} holds their pass criteria.
+ *   <li>{@code Experiments} lists the experiments, and {@code Verdicts} holds their pass criteria.
  *   <li>{@code Demo} runs in the coordinator process. Each experiment controls the workers through
- *       its {@code Stage}, and {@code Journal} collects their messages.
+ *       its {@code ExperimentContext}, and {@code Journal} collects their messages.
  *   <li>{@code WorkerCommand} runs in each worker process. Its {@code Callers} read through a
- *       {@code Reading}, which loads from the simulated database, {@code Source}.
- *   <li>{@code Order} and {@code Report} are the JSON protocol between the processes.
+ *       {@code CacheReader}, which loads from the simulated database, {@code SimulatedDatabase}.
+ *   <li>{@code Instruction} and {@code WorkerMessage} are the JSON protocol between the processes.
  * </ul>
  */
 @NullMarked

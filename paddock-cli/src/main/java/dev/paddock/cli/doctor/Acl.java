@@ -14,14 +14,16 @@ import java.util.stream.Stream;
 /** The minimal ACL for some features and key prefixes. */
 record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels) {
   /** Redis 6 rejects an ACL that names these. */
-  private static final Set<String> SHARDED = Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
+  private static final Set<String> SHARDED_PUBSUB_RULES =
+      Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
 
   /** Returns the rules with their PREFIX placeholder. */
   List<String> templates() {
     return Stream.concat(
-            Stream.of(Feature.COMMON), features.stream().sorted().map(feature -> feature.rules))
+            Stream.of(Feature.COMMON_RULES),
+            features.stream().sorted().map(feature -> feature.rules))
         .flatMap(rules -> Arrays.stream(rules.split(" ", -1)))
-        .filter(rule -> shardedChannels || !SHARDED.contains(rule))
+        .filter(rule -> shardedChannels || !SHARDED_PUBSUB_RULES.contains(rule))
         .distinct()
         .toList();
   }
@@ -55,7 +57,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
    * Returns the severity of broken pub/sub. Waiters can poll instead, but near caches and tags
    * would serve outdated values.
    */
-  Finding.Level withoutNotifications() {
+  Finding.Level pubSubFailureLevel() {
     return features.contains(Feature.NEAR_CACHE) || features.contains(Feature.TAGS)
         ? Finding.Level.FAULT
         : Finding.Level.WARNING;

@@ -32,7 +32,7 @@ final class CacheTrial {
   private final Cache<String, String> cache;
   private final Queue<String> failures;
   private final String id = UUID.randomUUID().toString();
-  private final byte[] space;
+  private final byte[] namespace;
   private final StoreKey key;
 
   private CacheTrial(
@@ -41,12 +41,12 @@ final class CacheTrial {
     this.store = store;
     this.failures = failures;
     cache =
-        paddock.cache(Trial.NAME, Codecs.string()).keyPrefix(prefix).timeToLive(Trial.LIFE).build();
-    space = (prefix + Trial.NAME + ":").getBytes(UTF_8);
-    key = StoreKey.of(space, id.getBytes(UTF_8));
+        paddock.cache(Trial.NAME, Codecs.string()).keyPrefix(prefix).timeToLive(Trial.TTL).build();
+    namespace = (prefix + Trial.NAME + ":").getBytes(UTF_8);
+    key = StoreKey.of(namespace, id.getBytes(UTF_8));
   }
 
-  static void run(Trial trial, Examination.Settings settings, String prefix)
+  static void run(Trial trial, Doctor.Settings settings, String prefix)
       throws InterruptedException {
     CompletableFuture<FillStore> opened = new CompletableFuture<>();
     // A cache hides store failures from its callers; only events reveal them.
@@ -65,26 +65,29 @@ final class CacheTrial {
                 })
             .store(
                 (environment, options) -> {
-                  FillStore store = settings.address().caches().open(environment, options);
+                  FillStore store = settings.address().cacheStore().open(environment, options);
                   opened.complete(store);
                   return store;
                 })
             .build()) {
       new CacheTrial(trial, paddock, opened.join(), failures, prefix).runSteps(settings.acl());
     } catch (PaddockException | IllegalArgumentException e) {
-      trial.failed("fill", FAULT, e.getMessage());
+      trial.reportFailure("fill", FAULT, e.getMessage());
     }
   }
 
   private void runSteps(Acl acl) throws InterruptedException {
     if (trial.attempt(
-            "fill", "stored and read a value under " + new String(space, UTF_8), FAULT, this::fill)
+            "fill",
+            "stored and read a value under " + new String(namespace, UTF_8),
+            FAULT,
+            this::fill)
         && trial.attempt("invalidation", "removed the value", FAULT, this::invalidate)) {
       trial.attempt(
           "notification",
           "the invalidation arrived by pub/sub",
-          acl.withoutNotifications(),
-          this::notification);
+          acl.pubSubFailureLevel(),
+          this::checkNotification);
       if (acl.features().contains(Feature.TAGS)) {
         trial.attempt("tags", "invalidated a tag", FAULT, this::invalidateTag);
       }
@@ -92,11 +95,12 @@ final class CacheTrial {
   }
 
   private void invalidateTag() throws ExecutionException, InterruptedException, TimeoutException {
-    BarrierRequest request = new BarrierRequest(BarrierRequest.keyOf(space, id), space, id, 0, 1);
+    BarrierRequest request =
+        new BarrierRequest(BarrierRequest.keyOf(namespace, id), namespace, id, 0, 1);
     // Every load of a cache with tags needs write access to the cache's marker.
     trial.await(
         Objects.requireNonNull(store.markers())
-            .keep(new BarrierRequest(BarrierRequest.keyOf(space, null), space, "a", 0, 1)));
+            .keep(new BarrierRequest(BarrierRequest.keyOf(namespace, null), namespace, "a", 0, 1)));
     trial.await(store.raiseBarrier(request));
   }
 
@@ -115,10 +119,11 @@ final class CacheTrial {
   }
 
   /** Checks that an invalidation arrives by pub/sub. Closing the store ends the subscriptions. */
-  private void notification() throws ExecutionException, InterruptedException, TimeoutException {
+  private void checkNotification()
+      throws ExecutionException, InterruptedException, TimeoutException {
     CompletableFuture<StoreKey> arrived = new CompletableFuture<>();
     Trial.expect(
-        trial.await(store.watch(space, new Arrival(key, arrived)).ready()),
+        trial.await(store.watch(namespace, new InvalidationListener(key, arrived)).ready()),
         "cannot subscribe to changes: needs +subscribe and the pdk:changes: channels");
     Trial.expect(
         trial.await(store.subscribe(key, entry -> {}).ready()),
@@ -128,7 +133,7 @@ final class CacheTrial {
     trial.await(arrived);
   }
 
-  private record Arrival(StoreKey key, CompletableFuture<StoreKey> arrived)
+  private record InvalidationListener(StoreKey key, CompletableFuture<StoreKey> arrived)
       implements ChangeListener {
     @Override
     public void changed(StoreKey changed) {

@@ -9,7 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.PaddockException;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.RawCommands;
-import dev.paddock.cli.tool.Screen;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm;
 import dev.paddock.redis.lettuce.LettuceServers;
 import io.lettuce.core.RedisCommandExecutionException;
@@ -42,28 +42,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class Discovery {
   private static final int CLOCK_READINGS = 9;
-  private static final List<String> SETTINGS =
+  private static final List<String> CONFIG_PARAMETERS =
       List.of("save", "appendfsync", "min-replicas-to-write");
 
-  private final Examination.Settings settings;
-  private final Screen screen;
-  private final Judge judge;
+  private final Doctor.Settings settings;
+  private final Terminal terminal;
+  private final ServerChecks checks;
   private final LettuceServers servers;
-  private final Map<RedisURI, Open> open = new LinkedHashMap<>();
+  private final Map<RedisURI, ConnectedServer> connected = new LinkedHashMap<>();
 
   /** A server's role, which determines the severity and the advice if it is unreachable. */
-  private enum Part {
+  private enum ServerRole {
     PRIMARY("check the address and that Redis is running"),
     REPLICA(
         "Paddock works without it. Managed services often hide replicas; otherwise"
             + " check that it is running"),
-    NODE("start it or check its log: its slots are unavailable until a replica takes over"),
+    CLUSTER_MASTER(
+        "start it or check its log: its slots are unavailable until a replica takes over"),
     SEED("start it, or remove it from the URI"),
-    VOTER("start it, or check its log: leases are granted as long as a majority votes");
+    REDLOCK_SERVER("start it, or check its log: leases are granted as long as a majority votes");
 
     private final String advice;
 
-    Part(String advice) {
+    ServerRole(String advice) {
       this.advice = advice;
     }
 
@@ -78,27 +79,29 @@ final class Discovery {
   }
 
   /** A connected server and the facts collected from it so far. */
-  record Open(
-      String address, StatefulRedisConnection<byte[], byte[]> connection, NodeFacts facts) {}
+  record ConnectedServer(
+      String address, StatefulRedisConnection<byte[], byte[]> connection, ServerInfo facts) {}
 
-  Discovery(Examination.Settings settings, Screen screen, Judge judge, LettuceServers servers) {
+  Discovery(
+      Doctor.Settings settings, Terminal terminal, ServerChecks checks, LettuceServers servers) {
     this.settings = settings;
-    this.screen = screen;
-    this.judge = judge;
+    this.terminal = terminal;
+    this.checks = checks;
     this.servers = servers;
   }
 
   /** Returns the servers that answered. */
-  List<Open> run() {
-    find();
-    return List.copyOf(open.values());
+  List<ConnectedServer> run() {
+    findServers();
+    return List.copyOf(connected.values());
   }
 
-  private void find() {
-    List<RedisURI> named = settings.address().named();
+  private void findServers() {
+    List<RedisURI> named = settings.address().redisUris();
     if (settings.address().isRedlock()) {
       for (RedisURI uri : named) {
-        Open unused = visit(uri, LettuceServers.address(uri), Part.VOTER);
+        ConnectedServer unused =
+            connect(uri, LettuceServers.address(uri), ServerRole.REDLOCK_SERVER);
       }
       return;
     }
@@ -107,16 +110,21 @@ final class Discovery {
       findBySentinels(first);
       return;
     }
-    Open entry = null;
+    ConnectedServer entry = null;
     for (RedisURI uri : named) {
-      entry = visit(uri, LettuceServers.address(uri), named.size() > 1 ? Part.SEED : Part.PRIMARY);
+      entry =
+          connect(
+              uri,
+              LettuceServers.address(uri),
+              named.size() > 1 ? ServerRole.SEED : ServerRole.PRIMARY);
       if (entry != null) {
         break;
       }
     }
     if (entry == null) {
       if (named.size() > 1) {
-        judge.fault("connection", "", "no node of the cluster is usable", advice(Part.PRIMARY));
+        checks.fault(
+            "connection", "", "no node of the cluster is usable", advice(ServerRole.PRIMARY));
       }
       return;
     }
@@ -127,29 +135,29 @@ final class Discovery {
     }
   }
 
-  private String advice(Part part) {
-    return part == Part.PRIMARY ? part.advice + judge.outageEffects() : part.advice;
+  private String advice(ServerRole role) {
+    return role == ServerRole.PRIMARY ? role.advice + checks.outageEffects() : role.advice;
   }
 
-  private void findReplicas(Open primary, RedisURI like) {
-    for (NodeFacts.Replica replica : primary.facts().replicas()) {
+  private void findReplicas(ConnectedServer primary, RedisURI template) {
+    for (ServerInfo.Replica replica : primary.facts().replicas()) {
       if (replica.port() > 0) {
-        Open unused =
-            visit(
-                server(like, replica.host(), replica.port()),
+        ConnectedServer unused =
+            connect(
+                serverUri(template, replica.host(), replica.port()),
                 replica.host() + ":" + replica.port(),
-                Part.REPLICA);
+                ServerRole.REPLICA);
       }
     }
   }
 
-  private static RedisURI server(RedisURI like, String host, int port) {
+  private static RedisURI serverUri(RedisURI template, String host, int port) {
     return RedisURI.builder()
         .withHost(host)
         .withPort(port)
-        .withDatabase(like.getDatabase())
-        .withSsl(like)
-        .withAuthentication(like)
+        .withDatabase(template.getDatabase())
+        .withSsl(template)
+        .withAuthentication(template)
         .build();
   }
 
@@ -159,45 +167,45 @@ final class Discovery {
     RedisURI primary = null;
     for (RedisURI sentinel : uri.getSentinels()) {
       String address = LettuceServers.address(sentinel);
-      screen.progress("asking the Sentinel " + address);
+      terminal.progress("asking the Sentinel " + address);
       try (StatefulRedisSentinelConnection<byte[], byte[]> connection =
           servers.connectSentinel(sentinel)) {
-        Map<String, String> known = text(connection.sync().master(name.getBytes(UTF_8)));
+        Map<String, String> known = decode(connection.sync().master(name.getBytes(UTF_8)));
         String host = known.getOrDefault("ip", "");
         int port = Integer.parseInt(known.getOrDefault("port", "0"));
         primaries.computeIfAbsent(host + ":" + port, unused -> new ArrayList<>()).add(address);
         if (primary == null) {
-          primary = server(uri, host, port);
-          sentinels(address, known, connection, name);
+          primary = serverUri(uri, host, port);
+          checkSentinel(address, known, connection, name);
         }
       } catch (PaddockException e) {
-        judge.fault(
+        checks.fault(
             "sentinel",
             address,
             String.valueOf(e.getMessage()),
             "start it, or remove it from the URI");
       } catch (RedisCommandExecutionException e) {
-        judge.fault(
+        checks.fault(
             "sentinel",
             address,
             "it does not monitor a primary named \"" + name + "\"",
             "check the name after '#' in the URI, and the Sentinel's configuration");
       } catch (RedisException e) {
-        judge.fault("sentinel", address, "it does not answer in time", "check its log");
+        checks.fault("sentinel", address, "it does not answer in time", "check its log");
       }
     }
     if (primaries.size() > 1) {
-      judge.fault(
+      checks.fault(
           "sentinel",
           "",
           "the Sentinels name different primaries: " + primaries,
           "a failover is in progress, or the Sentinels are partitioned: retry in a minute");
     }
     if (primary != null) {
-      Open entry = visit(primary, LettuceServers.address(primary), Part.PRIMARY);
+      ConnectedServer entry = connect(primary, LettuceServers.address(primary), ServerRole.PRIMARY);
       if (entry != null) {
         if (entry.facts().isReplica()) {
-          judge.fault(
+          checks.fault(
               "sentinel",
               entry.address(),
               "the Sentinels report it as the primary, but it is a replica",
@@ -208,7 +216,7 @@ final class Discovery {
     }
   }
 
-  private void sentinels(
+  private void checkSentinel(
       String address,
       Map<String, String> known,
       StatefulRedisSentinelConnection<byte[], byte[]> connection,
@@ -218,31 +226,32 @@ final class Discovery {
     int majority = all / 2 + 1;
     String text = all + " Sentinels monitor the primary, quorum " + quorum;
     if (known.getOrDefault("flags", "").contains("down")) {
-      judge.fault("sentinel", address, "it reports the primary as down", "check the primary's log");
+      checks.fault(
+          "sentinel", address, "it reports the primary as down", "check the primary's log");
     }
     if (all < 3) {
-      judge.add(
+      checks.add(
           Finding.warning(
               "sentinel",
               address,
               text,
               "with fewer than three a failover needs all of them: run three, on three machines"));
     } else if (quorum < majority) {
-      judge.add(Finding.ok("sentinel", address, text + " (a failover still needs a majority)"));
+      checks.add(Finding.ok("sentinel", address, text + " (a failover still needs a majority)"));
     } else {
-      judge.add(Finding.ok("sentinel", address, text));
+      checks.add(Finding.ok("sentinel", address, text));
     }
     for (Map<byte[], byte[]> each : connection.sync().replicas(name.getBytes(UTF_8))) {
-      Map<String, String> replica = text(each);
+      Map<String, String> replica = decode(each);
       String flags = replica.getOrDefault("flags", "");
       if (flags.contains("down") || flags.contains("disconnected")) {
-        judge.warn(
+        checks.warn(
             "sentinel",
             address,
             "the replica " + replica.getOrDefault("name", "") + " is " + flags.replace(",", ", "),
             "repair it, or remove it with SENTINEL RESET");
       } else if (!"ok".equals(replica.get("master-link-status"))) {
-        judge.fault(
+        checks.fault(
             "sentinel",
             address,
             "the replica " + replica.getOrDefault("name", "") + " is disconnected from the primary",
@@ -251,20 +260,21 @@ final class Discovery {
     }
   }
 
-  private static Map<String, String> text(Map<byte[], byte[]> raw) {
+  private static Map<String, String> decode(Map<byte[], byte[]> raw) {
     Map<String, String> all = new HashMap<>();
     raw.forEach((name, value) -> all.put(new String(name, UTF_8), new String(value, UTF_8)));
     return all;
   }
 
-  private void findCluster(Open entry, RedisURI like) {
+  private void findCluster(ConnectedServer entry, RedisURI template) {
     Map<String, String> state;
     List<RedisClusterNode> nodes;
     try {
-      state = told(entry.address(), () -> NodeFacts.parse(entry.connection().sync().clusterInfo()));
+      state =
+          query(entry.address(), () -> ServerInfo.parse(entry.connection().sync().clusterInfo()));
       nodes = List.copyOf(ClusterPartitionParser.parse(entry.connection().sync().clusterNodes()));
     } catch (RedisException e) {
-      judge.fault(
+      checks.fault(
           "cluster",
           entry.address(),
           "cannot read the cluster topology: " + e.getMessage(),
@@ -275,9 +285,9 @@ final class Discovery {
     missing.set(0, SlotHash.SLOT_COUNT);
     nodes.forEach(node -> node.getSlots().forEach(missing::clear));
     if (state.isEmpty()) {
-      judge.unasked("cluster", entry.address(), "CLUSTER INFO");
+      checks.warnSkipped("cluster", entry.address(), "CLUSTER INFO");
     } else {
-      judge.slots(
+      checks.checkSlots(
           entry.address(),
           missing,
           "ok".equals(state.get("cluster_state")),
@@ -295,7 +305,7 @@ final class Discovery {
           node.is(RedisClusterNode.NodeFlag.FAIL)
               || node.is(RedisClusterNode.NodeFlag.EVENTUAL_FAIL);
       if (failed) {
-        judge.add(
+        checks.add(
             new Finding(
                 node.getSlots().isEmpty() ? Finding.Level.WARNING : Finding.Level.FAULT,
                 "cluster",
@@ -305,22 +315,22 @@ final class Discovery {
                     ? "start it, or remove it (CLUSTER FORGET)"
                     : "start it: no other node serves its slots"));
       } else if (uri == null && !myself) {
-        judge.fault(
+        checks.fault(
             "cluster",
             address,
             "the cluster has no address for this node",
             "add it again (CLUSTER MEET), or remove it (CLUSTER FORGET)");
       } else if (uri != null && !myself && !address.equals(entry.address())) {
-        Open unused =
-            visit(
-                server(like, uri.getHost(), uri.getPort()),
+        ConnectedServer unused =
+            connect(
+                serverUri(template, uri.getHost(), uri.getPort()),
                 address,
-                node.getSlots().isEmpty() ? Part.REPLICA : Part.NODE);
+                node.getSlots().isEmpty() ? ServerRole.REPLICA : ServerRole.CLUSTER_MASTER);
       }
       if (node.getRole() == RedisNodeDescription.Role.UPSTREAM
           && !node.getSlots().isEmpty()
           && nodes.stream().noneMatch(each -> node.getNodeId().equals(each.getSlaveOf()))) {
-        judge.add(
+        checks.add(
             Finding.warning(
                 "cluster",
                 address,
@@ -333,38 +343,39 @@ final class Discovery {
   /**
    * Connects to a server and collects its facts. On failure, records a finding and returns null.
    */
-  private @Nullable Open visit(RedisURI uri, String address, Part part) {
-    screen.progress("asking " + address);
+  private @Nullable ConnectedServer connect(RedisURI uri, String address, ServerRole role) {
+    terminal.progress("asking " + address);
     try {
       StatefulRedisConnection<byte[], byte[]> connection = servers.connect(uri);
-      Map<String, String> info = told(address, () -> NodeFacts.parse(connection.sync().info()));
-      if ("sentinel".equals(NodeFacts.mode(info))) {
-        sentinelByMistake(address, info);
+      Map<String, String> info = query(address, () -> ServerInfo.parse(connection.sync().info()));
+      if ("sentinel".equals(ServerInfo.mode(info))) {
+        reportUnexpectedSentinel(address, info);
         return null;
       }
       Map<String, String> config = new HashMap<>();
-      for (String setting : SETTINGS) {
-        config.putAll(told(address, () -> connection.sync().configGet(setting)));
+      for (String setting : CONFIG_PARAMETERS) {
+        config.putAll(query(address, () -> connection.sync().configGet(setting)));
       }
-      ClockReading clock = clock(connection);
-      Open one =
-          new Open(
+      ClockReading clock = readClock(connection);
+      ConnectedServer one =
+          new ConnectedServer(
               address,
               connection,
-              new NodeFacts(address, info, config, clock, null, List.of(), scripts(connection)));
-      Open before = open.putIfAbsent(uri, one);
+              new ServerInfo(
+                  address, info, config, clock, null, List.of(), countCachedScripts(connection)));
+      ConnectedServer before = connected.putIfAbsent(uri, one);
       if (before != null) {
-        judge.fault("redlock", address, "it is listed twice", "list each server only once");
+        checks.fault("redlock", address, "it is listed twice", "list each server only once");
       }
       return one;
     } catch (PaddockException e) {
       String why = String.valueOf(e.getMessage());
       String password = AddressOptions.passwordAdvice(why);
-      judge.add(part.unreachable(address, why, password.isEmpty() ? advice(part) : password));
+      checks.add(role.unreachable(address, why, password.isEmpty() ? advice(role) : password));
       return null;
     } catch (RedisException e) {
-      judge.add(
-          part.unreachable(
+      checks.add(
+          role.unreachable(
               address,
               "it does not answer within " + settings.timeout().toMillis() + " ms",
               "check its log and load, or raise --timeout"));
@@ -376,24 +387,24 @@ final class Discovery {
    * Runs a query. Returns an empty map on error, and records a fault unless the command is merely
    * denied or unsupported.
    */
-  private Map<String, String> told(String address, Supplier<Map<String, String>> asking) {
+  private Map<String, String> query(String address, Supplier<Map<String, String>> command) {
     try {
-      return asking.get();
+      return command.get();
     } catch (RedisCommandExecutionException e) {
       String answer = String.valueOf(e.getMessage());
       if (!answer.startsWith("NOPERM") && !answer.contains("unknown command")) {
-        judge.fault("connection", address, answer, "check its log");
+        checks.fault("connection", address, answer, "check its log");
       }
       return Map.of();
     }
   }
 
-  private void sentinelByMistake(String address, Map<String, String> info) {
+  private void reportUnexpectedSentinel(String address, Map<String, String> info) {
     List<String> names = new ArrayList<>();
     for (int i = 0; info.containsKey("master" + i); i++) {
       names.add(info.getOrDefault("master" + i, "").replaceFirst("^name=([^,]*).*", "$1"));
     }
-    judge.fault(
+    checks.fault(
         "role",
         address,
         "it is a Sentinel, which stores no data"
@@ -404,7 +415,8 @@ final class Discovery {
             + (names.isEmpty() ? "name-of-the-primary" : names.get(0)));
   }
 
-  private static @Nullable Long scripts(StatefulRedisConnection<byte[], byte[]> connection) {
+  private static @Nullable Long countCachedScripts(
+      StatefulRedisConnection<byte[], byte[]> connection) {
     try {
       return connection
           .sync()
@@ -421,7 +433,7 @@ final class Discovery {
   /**
    * Reads the server's clock several times and returns the reading with the shortest round trip.
    */
-  static @Nullable ClockReading clock(StatefulRedisConnection<byte[], byte[]> connection) {
+  static @Nullable ClockReading readClock(StatefulRedisConnection<byte[], byte[]> connection) {
     ClockReading best = null;
     try {
       for (int i = 0; i < CLOCK_READINGS; i++) {
@@ -434,7 +446,7 @@ final class Discovery {
         ClockReading reading =
             new ClockReading(
                 server - host, half / 1_000 + 1, server - (sent + half) / 1_000, sent + half);
-        if (best == null || reading.uncertainMicros() < best.uncertainMicros()) {
+        if (best == null || reading.errorMicros() < best.errorMicros()) {
           best = reading;
         }
       }

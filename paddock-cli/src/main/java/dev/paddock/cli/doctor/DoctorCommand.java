@@ -7,9 +7,9 @@ package dev.paddock.cli.doctor;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Terminal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -62,18 +62,18 @@ public final class DoctorCommand implements Callable<Integer> {
 
   @Spec private @Nullable CommandSpec spec;
 
-  @Mixin private AddressOptions where = new AddressOptions();
+  @Mixin private AddressOptions addressOptions = new AddressOptions();
 
   @Option(
       names = "--for",
       paramLabel = "FEATURE",
-      completionCandidates = Feature.Options.class,
+      completionCandidates = Feature.Names.class,
       split = ",",
       description =
           "what the application uses: ${COMPLETION-CANDIDATES} (default: cache,"
               + " near-cache, tags, leases, and with --print-acl also spring, outbox,"
               + " load-limit). The topology is detected; naming only a topology keeps the defaults")
-  private List<String> uses = new ArrayList<>();
+  private List<String> featureNames = new ArrayList<>();
 
   @Option(
       names = "--prefix",
@@ -99,7 +99,7 @@ public final class DoctorCommand implements Callable<Integer> {
       names = "--longest-lease",
       paramLabel = "TIME",
       defaultValue = "1m",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "must match the Redlock's longestLease (default: ${DEFAULT-VALUE})")
   private Duration longestLease = Duration.ofMinutes(1);
 
@@ -107,7 +107,7 @@ public final class DoctorCommand implements Callable<Integer> {
       names = "--command-timeout",
       paramLabel = "TIME",
       defaultValue = "1s",
-      converter = Spans.class,
+      converter = Durations.class,
       description =
           "the application's commandTimeout, to assess latency (default: ${DEFAULT-VALUE})")
   private Duration commandTimeout = Duration.ofSeconds(1);
@@ -149,48 +149,48 @@ public final class DoctorCommand implements Callable<Integer> {
     if (spec == null) {
       throw new IllegalStateException("no command line");
     }
-    Screen screen = Screen.of(spec.commandLine());
-    if (printAcl && !where.isGiven()) {
-      return printAcl(screen, acl(false));
+    Terminal terminal = Terminal.of(spec.commandLine());
+    if (printAcl && !addressOptions.hasAddress()) {
+      return printAcl(terminal, acl(false));
     }
-    Examination.Settings settings = settings();
-    Examination.Result result = Examination.run(settings, screen, printAcl);
+    Doctor.Settings settings = settings();
+    Doctor.Result result = Doctor.run(settings, terminal, printAcl);
     List<Finding> findings = result.findings();
     if (printAcl) {
-      if (!result.reached()) {
-        screen.complain(
+      if (!result.reachable()) {
+        terminal.printError(
             "Cannot connect to "
                 + settings.address()
                 + " to detect its topology. For a cluster, add cluster to --for.");
       }
-      return printAcl(screen, result.acl());
+      return printAcl(terminal, result.acl());
     }
     long faults = count(findings, Finding.Level.FAULT);
     long warnings = count(findings, Finding.Level.WARNING);
     Finding.Level worst =
         faults > 0 ? Finding.Level.FAULT : warnings > 0 ? Finding.Level.WARNING : Finding.Level.OK;
     if (json) {
-      screen.println(
+      terminal.println(
           Json.write(
               new Report(
-                  settings.address().shown(),
+                  settings.address().displayName(),
                   worst,
                   warnings,
                   faults,
                   findings,
                   result.acl().command())));
     } else {
-      print(screen, settings, result);
+      print(terminal, settings, result);
     }
     return switch (worst) {
       case OK -> ExitCodes.OK;
-      case WARNING -> ExitCodes.NO;
+      case WARNING -> ExitCodes.NEGATIVE_RESULT;
       case FAULT -> ExitCodes.FAULT;
     };
   }
 
-  private int printAcl(Screen screen, Acl acl) {
-    screen.println(json ? Json.write(Map.of("acl", acl.command())) : acl.command());
+  private int printAcl(Terminal terminal, Acl acl) {
+    terminal.println(json ? Json.write(Map.of("acl", acl.command())) : acl.command());
     return ExitCodes.OK;
   }
 
@@ -202,10 +202,12 @@ public final class DoctorCommand implements Callable<Integer> {
    * Groups findings by server. A finding shared by several servers appears once, under all their
    * names.
    */
-  static Map<String, List<Finding>> sections(List<Finding> findings) {
+  static Map<String, List<Finding>> groupByServer(List<Finding> findings) {
     Map<Finding, Set<String>> nodes = new LinkedHashMap<>();
     for (Finding finding : findings) {
-      nodes.computeIfAbsent(common(finding), unused -> new LinkedHashSet<>()).add(finding.node());
+      nodes
+          .computeIfAbsent(withoutServer(finding), unused -> new LinkedHashSet<>())
+          .add(finding.node());
     }
     Map<String, List<Finding>> sections = new LinkedHashMap<>();
     nodes.forEach(
@@ -219,39 +221,38 @@ public final class DoctorCommand implements Callable<Integer> {
   /**
    * Removes the server name so that equal findings can be merged. Measurements are never merged.
    */
-  private static Finding common(Finding finding) {
+  private static Finding withoutServer(Finding finding) {
     return finding.check().equals("latency") || finding.check().equals("clock")
         ? finding
         : new Finding(finding.level(), finding.check(), "", finding.text(), finding.advice());
   }
 
-  private static void print(
-      Screen screen, Examination.Settings settings, Examination.Result result) {
-    screen.println(
-        settings.address().shown()
+  private static void print(Terminal terminal, Doctor.Settings settings, Doctor.Result result) {
+    terminal.println(
+        settings.address().displayName()
             + ", checked for "
             + result.acl().features().stream()
                 .map(Feature::option)
                 .collect(Collectors.joining(", ")));
-    Map<String, List<Finding>> sections = sections(result.findings());
+    Map<String, List<Finding>> sections = groupByServer(result.findings());
     sections.forEach(
         (nodes, inside) -> {
-          screen.println("");
-          screen.println(screen.styled("bold", nodes.isEmpty() ? "deployment" : nodes));
-          inside.forEach(finding -> print(screen, finding));
+          terminal.println("");
+          terminal.println(terminal.styled("bold", nodes.isEmpty() ? "deployment" : nodes));
+          inside.forEach(finding -> print(terminal, finding));
         });
-    if (result.reached()) {
-      screen.println("");
-      screen.println("Minimal ACL (see docs/operations/redis.md#acl):");
-      screen.println("  " + result.acl().command());
+    if (result.reachable()) {
+      terminal.println("");
+      terminal.println("Minimal ACL (see docs/operations/redis.md#acl):");
+      terminal.println("  " + result.acl().command());
     }
     List<Finding> printed = sections.values().stream().flatMap(List::stream).toList();
     long faults = count(printed, Finding.Level.FAULT);
     long warnings = count(printed, Finding.Level.WARNING);
-    screen.println("");
-    screen.println(
+    terminal.println("");
+    terminal.println(
         faults == 0 && warnings == 0
-            ? screen.styled(
+            ? terminal.styled(
                 "fg(green)",
                 settings.readOnly()
                     ? "No problems found. Writes were not tried (--read-only)."
@@ -260,14 +261,14 @@ public final class DoctorCommand implements Callable<Integer> {
                 + (warnings == 1 ? "1 warning." : warnings + " warnings."));
   }
 
-  private static void print(Screen screen, Finding finding) {
+  private static void print(Terminal terminal, Finding finding) {
     String level =
         switch (finding.level()) {
-          case OK -> screen.styled("fg(green)", "OK     ");
-          case WARNING -> screen.styled("fg(yellow)", "warning");
-          case FAULT -> screen.styled("fg(red),bold", "FAULT  ");
+          case OK -> terminal.styled("fg(green)", "OK     ");
+          case WARNING -> terminal.styled("fg(yellow)", "warning");
+          case FAULT -> terminal.styled("fg(red),bold", "FAULT  ");
         };
-    screen.println(
+    terminal.println(
         "  "
             + level
             + "  "
@@ -276,14 +277,14 @@ public final class DoctorCommand implements Callable<Integer> {
             + finding.text());
     if (!finding.advice().isEmpty()) {
       String start = " ".repeat(25) + "-> ";
-      for (String line : wrapped(finding.advice())) {
-        screen.println(start + line);
+      for (String line : wrap(finding.advice())) {
+        terminal.println(start + line);
         start = " ".repeat(28);
       }
     }
   }
 
-  private static List<String> wrapped(String text) {
+  private static List<String> wrap(String text) {
     List<String> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();
     for (String word : text.split(" ", -1)) {
@@ -305,25 +306,25 @@ public final class DoctorCommand implements Callable<Integer> {
             : List.of(Feature.NEAR_CACHE, Feature.TAGS, Feature.LEASES);
     try {
       return new Acl(
-          Feature.parse(uses, defaults, redlock),
+          Feature.parse(featureNames, defaults, redlock),
           prefixes.isEmpty() ? List.of("") : prefixes,
           true);
     } catch (IllegalArgumentException e) {
-      throw refused("--for: " + e.getMessage());
+      throw usageError("--for: " + e.getMessage());
     }
   }
 
-  private Examination.Settings settings() {
-    var address = where.address();
+  private Doctor.Settings settings() {
+    var address = addressOptions.address();
     if (pings < 1 || pings > PINGS_MAX) {
-      throw refused("--pings: must be from 1 to " + PINGS_MAX + ", is " + pings);
+      throw usageError("--pings: must be from 1 to " + PINGS_MAX + ", is " + pings);
     }
     if (scanKeys < 0) {
-      throw refused("--scan-keys: must not be negative, is " + scanKeys);
+      throw usageError("--scan-keys: must not be negative, is " + scanKeys);
     }
-    return new Examination.Settings(
+    return new Doctor.Settings(
         address,
-        where.timeout(),
+        addressOptions.timeout(),
         longestLease,
         commandTimeout,
         acl(address.isRedlock()),
@@ -332,7 +333,7 @@ public final class DoctorCommand implements Callable<Integer> {
         scanKeys);
   }
 
-  private ParameterException refused(String message) {
+  private ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }

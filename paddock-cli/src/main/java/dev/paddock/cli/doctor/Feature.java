@@ -42,7 +42,7 @@ enum Feature {
           + " +cluster|keyslot");
 
   /** The rules that every feature needs. */
-  static final String COMMON =
+  static final String COMMON_RULES =
       "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
           + " +unsubscribe";
 
@@ -64,7 +64,7 @@ enum Feature {
   static Set<Feature> parse(List<String> names, List<Feature> defaults, boolean redlock) {
     Set<Feature> chosen = redlock ? EnumSet.of(REDLOCK) : EnumSet.noneOf(Feature.class);
     for (String name : names) {
-      chosen.addAll(named(name.strip().toLowerCase(Locale.ROOT)));
+      chosen.addAll(byName(name.strip().toLowerCase(Locale.ROOT)));
     }
     if (ADDITIONS.containsAll(chosen)) {
       chosen.addAll(defaults);
@@ -88,7 +88,7 @@ enum Feature {
     return chosen;
   }
 
-  private static List<Feature> named(String name) {
+  private static List<Feature> byName(String name) {
     if (name.equals("both")) {
       return List.of(CACHE, LEASES);
     }
@@ -98,11 +98,11 @@ enum Feature {
       }
     }
     throw new IllegalArgumentException(
-        "must be any of " + String.join(", ", new Options()) + ", is \"" + name + "\"");
+        "must be any of " + String.join(", ", new Names()) + ", is \"" + name + "\"");
   }
 
   /** Lists the feature names for help and shell completion. */
-  static final class Options implements Iterable<String> {
+  static final class Names implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
       return Arrays.stream(values()).map(Feature::option).iterator();

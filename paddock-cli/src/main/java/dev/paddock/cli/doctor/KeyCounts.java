@@ -11,21 +11,21 @@ import java.util.Map;
 /**
  * The result of scanning one server's keys. The lists hold only the first few examples.
  *
- * @param found the number of Paddock's keys of each kind
- * @param looked the approximate number of keys scanned
- * @param endless keys that should have a TTL but have none
- * @param tooLong keys whose TTL is longer than Paddock would set
- * @param ending keys that have a TTL but must never expire
- * @param foreign keys of the wrong Redis type
+ * @param countsByRole the number of Paddock's keys of each kind
+ * @param scanned the approximate number of keys scanned
+ * @param missingTtl keys that should have a TTL but have none
+ * @param excessiveTtl keys whose TTL is longer than Paddock would set
+ * @param unexpectedTtl keys that have a TTL but must never expire
+ * @param wrongType keys of the wrong Redis type
  */
 record KeyCounts(
-    Map<StoredForm.Role, Long> found,
-    long looked,
-    long all,
+    Map<StoredForm.Role, Long> countsByRole,
+    long scanned,
+    long total,
     boolean complete,
-    List<String> endless,
-    long endlessCount,
-    List<String> tooLong,
-    long tooLongCount,
-    List<String> ending,
-    List<String> foreign) {}
+    List<String> missingTtl,
+    long missingTtlCount,
+    List<String> excessiveTtl,
+    long excessiveTtlCount,
+    List<String> unexpectedTtl,
+    List<String> wrongType) {}

@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.doctor;
 
-import dev.paddock.cli.tool.Screen;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm;
 import dev.paddock.redis.StoredForm.Role;
 import dev.paddock.redis.StoredForm.StoredKey;
@@ -23,111 +23,111 @@ import java.util.concurrent.ExecutionException;
 
 /** Scans Paddock's internal keys on one server for wrong types and TTLs. */
 final class KeyScan {
-  private static final int BATCH = 1_000;
-  private static final int NAMED_MAX = 3;
+  private static final int BATCH_SIZE = 1_000;
+  private static final int MAX_EXAMPLES = 3;
 
   /** The longest lease duration that Paddock accepts. */
   private static final Duration LEASE_MAX = Duration.ofDays(1);
 
   /** A fill lease's key is kept for ten times the lease duration. */
-  private static final Duration RECORD_MAX = Duration.ofDays(10);
+  private static final Duration MAX_FILL_LEASE_TTL = Duration.ofDays(10);
 
   private final String address;
   private final long limit;
   private final Duration longestLease;
-  private final Screen screen;
+  private final Terminal terminal;
 
-  private final Map<Role, Long> found = new EnumMap<>(Role.class);
-  private final List<String> endless = new ArrayList<>();
-  private final List<String> tooLong = new ArrayList<>();
-  private final List<String> ending = new ArrayList<>();
-  private final List<String> foreign = new ArrayList<>();
-  private long endlessCount;
-  private long tooLongCount;
+  private final Map<Role, Long> countsByRole = new EnumMap<>(Role.class);
+  private final List<String> missingTtl = new ArrayList<>();
+  private final List<String> excessiveTtl = new ArrayList<>();
+  private final List<String> unexpectedTtl = new ArrayList<>();
+  private final List<String> wrongType = new ArrayList<>();
+  private long missingTtlCount;
+  private long excessiveTtlCount;
 
-  KeyScan(String address, long limit, Duration longestLease, Screen screen) {
+  KeyScan(String address, long limit, Duration longestLease, Terminal terminal) {
     this.address = address;
     this.limit = limit;
     this.longestLease = longestLease;
-    this.screen = screen;
+    this.terminal = terminal;
   }
 
   KeyCounts run(StatefulRedisConnection<byte[], byte[]> connection)
       throws InterruptedException, ExecutionException {
     long all = connection.sync().dbsize();
-    ScanArgs args = ScanArgs.Builder.limit(BATCH).match(StoredForm.KEYS + "*");
+    ScanArgs args = ScanArgs.Builder.limit(BATCH_SIZE).match(StoredForm.KEYS + "*");
     ScanCursor cursor = ScanCursor.INITIAL;
-    long looked = 0;
+    long scanned = 0;
     do {
       KeyScanCursor<byte[]> batch = connection.sync().scan(cursor, args);
-      look(connection, batch.getKeys());
-      looked += BATCH;
+      checkBatch(connection, batch.getKeys());
+      scanned += BATCH_SIZE;
       cursor = batch;
-      screen.progress(address + ": scanned " + Math.min(looked, all) + " of " + all + " keys");
-    } while (!cursor.isFinished() && looked < limit);
+      terminal.progress(address + ": scanned " + Math.min(scanned, all) + " of " + all + " keys");
+    } while (!cursor.isFinished() && scanned < limit);
     return new KeyCounts(
-        found,
-        Math.min(looked, all),
+        countsByRole,
+        Math.min(scanned, all),
         all,
         cursor.isFinished(),
-        endless,
-        endlessCount,
-        tooLong,
-        tooLongCount,
-        ending,
-        foreign);
+        missingTtl,
+        missingTtlCount,
+        excessiveTtl,
+        excessiveTtlCount,
+        unexpectedTtl,
+        wrongType);
   }
 
-  private void look(StatefulRedisConnection<byte[], byte[]> connection, List<byte[]> keys)
+  private void checkBatch(StatefulRedisConnection<byte[], byte[]> connection, List<byte[]> keys)
       throws InterruptedException, ExecutionException {
-    List<RedisFuture<Long>> lives = new ArrayList<>();
+    List<RedisFuture<Long>> ttls = new ArrayList<>();
     List<RedisFuture<String>> types = new ArrayList<>();
     for (byte[] key : keys) {
-      lives.add(connection.async().pttl(key));
+      ttls.add(connection.async().pttl(key));
       types.add(connection.async().type(key));
     }
     for (int i = 0; i < keys.size(); i++) {
-      judge(keys.get(i), lives.get(i).get(), types.get(i).get());
+      checkKey(keys.get(i), ttls.get(i).get(), types.get(i).get());
     }
   }
 
-  private void judge(byte[] key, long millis, String type) {
+  private void checkKey(byte[] key, long millis, String type) {
     StoredKey stored = StoredForm.key(key);
     Role role = stored.role();
     if (millis == -2 || type.equals("none")) {
       // The key was removed after SCAN returned it.
       return;
     }
-    found.merge(role, 1L, Long::sum);
+    countsByRole.merge(role, 1L, Long::sum);
     String shown = StoreKey.of(key).toString();
-    String expected = type(role);
+    String expected = expectedType(role);
     if (!expected.isEmpty() && !expected.equals(type)) {
-      name(foreign, shown + " (" + type + ")");
+      addExample(wrongType, shown + " (" + type + ")");
       return;
     }
     if (role.hasTimeToLive()) {
       if (millis == -1) {
-        endlessCount++;
-        name(endless, shown);
-      } else if (millis > longest(role)) {
-        tooLongCount++;
-        name(tooLong, shown + " (" + Duration.ofMillis(millis).toHours() + " h)");
+        missingTtlCount++;
+        addExample(missingTtl, shown);
+      } else if (millis > maxTtlMillis(role)) {
+        excessiveTtlCount++;
+        addExample(excessiveTtl, shown + " (" + Duration.ofMillis(millis).toHours() + " h)");
       }
     } else if (role != Role.OTHER && millis >= 0) {
-      name(ending, shown);
+      addExample(unexpectedTtl, shown);
     }
   }
 
-  private long longest(Role role) {
+  private long maxTtlMillis(Role role) {
     return switch (role) {
       case LEASE -> LEASE_MAX.toMillis();
       case REDLOCK_LEASE -> longestLease.toMillis();
-      case FILL_LEASE -> RECORD_MAX.toMillis();
+      case FILL_LEASE -> MAX_FILL_LEASE_TTL.toMillis();
       default -> Long.MAX_VALUE;
     };
   }
 
-  private static String type(Role role) {
+  private static String expectedType(Role role) {
     return switch (role) {
       case LEASE, REDLOCK_LEASE, REDLOCK_COUNTERS, REDLOCK_EPOCH, FENCE -> "hash";
       case LEASE_COUNTER, FILL_LEASE, BARRIER -> "string";
@@ -135,8 +135,8 @@ final class KeyScan {
     };
   }
 
-  private static void name(List<String> names, String one) {
-    if (names.size() < NAMED_MAX) {
+  private static void addExample(List<String> names, String one) {
+    if (names.size() < MAX_EXAMPLES) {
       names.add(one);
     }
   }

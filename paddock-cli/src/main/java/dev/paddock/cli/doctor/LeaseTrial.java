@@ -28,7 +28,7 @@ final class LeaseTrial {
   private LeaseTrial() {}
 
   static void run(
-      Examination.Settings settings, List<StatefulRedisConnection<byte[], byte[]>> primaries) {
+      Doctor.Settings settings, List<StatefulRedisConnection<byte[], byte[]>> primaries) {
     String name = settings.acl().prefixes().get(0) + Trial.NAME + ":" + UUID.randomUUID();
     String key = new String(StoredForm.leaseKey(name), UTF_8);
     String counter = key.substring(0, key.indexOf('}') + 1);
@@ -38,14 +38,12 @@ final class LeaseTrial {
     LeaseOptions options =
         LeaseOptions.defaults()
             .leaseTime(
-                redlock
-                    ? Collections.min(List.of(Trial.LIFE, settings.longestLease()))
-                    : Trial.LIFE);
+                redlock ? Collections.min(List.of(Trial.TTL, settings.longestLease())) : Trial.TTL);
     try (LeaseLock lock =
             LeaseLock.newBuilder()
                 .connectTimeout(settings.timeout())
                 .commandTimeout(settings.timeout())
-                .store(settings.address().locks(settings.longestLease()))
+                .store(settings.address().leaseStore(settings.longestLease()))
                 .build();
         Lease lease =
             lock.tryAcquire(name, options)

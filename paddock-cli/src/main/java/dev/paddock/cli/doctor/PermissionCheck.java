@@ -27,7 +27,7 @@ import java.util.UUID;
  */
 final class PermissionCheck {
   /** Arguments by command. KEY is an unused key; EVAL runs the script "return". */
-  private static final Map<String, String> READS =
+  private static final Map<String, String> READ_PROBES =
       Map.ofEntries(
           entry("eval", "return 1 KEY"),
           entry("evalsha", "0 1 KEY"),
@@ -42,7 +42,7 @@ final class PermissionCheck {
           entry("hmget", "KEY x"),
           entry("hgetall", "KEY"));
 
-  private static final Map<String, String> WRITES =
+  private static final Map<String, String> WRITE_PROBES =
       Map.of(
           "set",
           "KEY x PX x",
@@ -117,7 +117,7 @@ final class PermissionCheck {
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")
-        ? acl.withoutNotifications()
+        ? acl.pubSubFailureLevel()
         : Finding.Level.FAULT;
   }
 
@@ -155,7 +155,9 @@ final class PermissionCheck {
 
   private String probe(String command, String key) {
     String arguments =
-        readOnly || READS.containsKey(command) ? READS.get(command) : WRITES.get(command);
+        readOnly || READ_PROBES.containsKey(command)
+            ? READ_PROBES.get(command)
+            : WRITE_PROBES.get(command);
     return arguments == null
         ? ""
         : errorOf(

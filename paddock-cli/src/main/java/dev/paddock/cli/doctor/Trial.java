@@ -6,7 +6,7 @@ package dev.paddock.cli.doctor;
 
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Durations;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -24,17 +24,17 @@ final class Trial {
   static final String NAME = "paddock-doctor";
 
   /** The TTL of trial values and leases. */
-  static final Duration LIFE = Duration.ofSeconds(30);
+  static final Duration TTL = Duration.ofSeconds(30);
 
   interface Step {
     void run() throws ExecutionException, InterruptedException, TimeoutException;
   }
 
-  private final Judge judge;
+  private final ServerChecks checks;
   private final Duration timeout;
 
-  Trial(Judge judge, Duration timeout) {
-    this.judge = judge;
+  Trial(ServerChecks checks, Duration timeout) {
+    this.checks = checks;
     this.timeout = timeout;
   }
 
@@ -44,21 +44,21 @@ final class Trial {
     String why;
     try {
       step.run();
-      judge.add(Finding.ok(check, "", success));
+      checks.add(Finding.ok(check, "", success));
       return true;
     } catch (PaddockException e) {
       why = e.getMessage();
     } catch (ExecutionException e) {
       why = Objects.requireNonNullElse(e.getCause(), e).getMessage();
     } catch (TimeoutException e) {
-      why = "nothing arrived within " + Spans.text(timeout);
+      why = "nothing arrived within " + Durations.format(timeout);
     }
-    failed(check, level, why);
+    reportFailure(check, level, why);
     return false;
   }
 
-  void failed(String check, Finding.Level level, @Nullable String why) {
-    judge.add(
+  void reportFailure(String check, Finding.Level level, @Nullable String why) {
+    checks.add(
         new Finding(
             level,
             check,

@@ -1,6 +1,6 @@
 /**
- * Implements {@code paddock doctor}. {@code Examination} coordinates the checks: {@code Discovery}
- * finds the servers, {@code Judge} assesses their state, and {@code CacheTrial} and {@code
+ * Implements {@code paddock doctor}. {@code Doctor} coordinates the checks: {@code Discovery} finds
+ * the servers, {@code ServerChecks} assesses their state, and {@code CacheTrial} and {@code
  * LeaseTrial} run real operations. {@code Feature} lists the ACL rules.
  */
 @NullMarked

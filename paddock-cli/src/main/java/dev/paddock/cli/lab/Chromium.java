@@ -41,21 +41,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class Chromium implements AutoCloseable {
   /** The environment variable that overrides the Chromium executable. */
-  static final String VARIABLE = "PADDOCK_CHROMIUM";
+  static final String PATH_VARIABLE = "PADDOCK_CHROMIUM";
 
-  private static final List<String> NAMES =
+  private static final List<String> EXECUTABLE_NAMES =
       List.of("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
-  private static final String LISTENING = "DevTools listening on ";
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final String LISTENING_PREFIX = "DevTools listening on ";
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final long POLL_MILLIS = 50;
 
   private final Path profile;
   private final Process process;
   private final WebSocket socket;
-  private final AtomicLong last = new AtomicLong();
+  private final AtomicLong lastCommandId = new AtomicLong();
   private final ConcurrentMap<Long, CompletableFuture<Map<String, Object>>> pending =
       new ConcurrentHashMap<>();
-  private final List<String> complaints = new CopyOnWriteArrayList<>();
+  private final List<String> pageErrors = new CopyOnWriteArrayList<>();
   private @Nullable String session;
 
   /**
@@ -64,15 +64,15 @@ final class Chromium implements AutoCloseable {
    * @throws IOException if the environment variable points to no executable
    */
   static @Nullable Path find() throws IOException {
-    String named = System.getenv(VARIABLE);
+    String named = System.getenv(PATH_VARIABLE);
     if (named != null && !named.isBlank()) {
       Path found = named.contains(File.separator) ? executable(Path.of(named)) : onPath(named);
       if (found == null) {
-        throw new IOException(VARIABLE + " names " + named + ", which is not executable");
+        throw new IOException(PATH_VARIABLE + " names " + named + ", which is not executable");
       }
       return found;
     }
-    for (String name : NAMES) {
+    for (String name : EXECUTABLE_NAMES) {
       Path found = onPath(name);
       if (found != null) {
         return found;
@@ -98,9 +98,9 @@ final class Chromium implements AutoCloseable {
 
   Chromium(Path program) throws IOException, InterruptedException {
     profile = Files.createTempDirectory("paddock-chromium-");
-    List<String> words = new ArrayList<>();
-    words.add(program.toString());
-    words.addAll(
+    List<String> arguments = new ArrayList<>();
+    arguments.add(program.toString());
+    arguments.addAll(
         List.of(
             "--headless=new",
             "--remote-debugging-port=0",
@@ -117,10 +117,10 @@ final class Chromium implements AutoCloseable {
             "--mute-audio"));
     if ("root".equals(System.getProperty("user.name"))) {
       // Chromium's sandbox does not run as root.
-      words.add("--no-sandbox");
+      arguments.add("--no-sandbox");
     }
-    words.add("about:blank");
-    process = new ProcessBuilder(words).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+    arguments.add("about:blank");
+    process = new ProcessBuilder(arguments).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
     try {
       socket = connect(awaitAddress());
       Map<String, Object> target = command("Target.createTarget", Map.of("url", "about:blank"));
@@ -133,59 +133,61 @@ final class Chromium implements AutoCloseable {
       command("Runtime.enable", Map.of());
       command("Log.enable", Map.of());
     } catch (IOException | InterruptedException | RuntimeException e) {
-      end();
+      killAndCleanUp();
       throw e;
     }
   }
 
   private URI awaitAddress() throws IOException, InterruptedException {
     CompletableFuture<String> address = new CompletableFuture<>();
-    Thread reader = new Thread(() -> read(address), "paddock-chromium");
+    Thread reader = new Thread(() -> readStderr(address), "paddock-chromium");
     reader.setDaemon(true);
     reader.start();
     return URI.create(await(address, "its address"));
   }
 
-  private void read(CompletableFuture<String> address) {
-    List<String> said = new ArrayList<>();
+  private void readStderr(CompletableFuture<String> address) {
+    List<String> output = new ArrayList<>();
     try (BufferedReader errors = process.errorReader(UTF_8)) {
       for (String line = errors.readLine(); line != null; line = errors.readLine()) {
-        if (line.startsWith(LISTENING)) {
-          address.complete(line.substring(LISTENING.length()).strip());
-        } else if (said.size() < 20) {
-          said.add(line);
+        if (line.startsWith(LISTENING_PREFIX)) {
+          address.complete(line.substring(LISTENING_PREFIX.length()).strip());
+        } else if (output.size() < 20) {
+          output.add(line);
         }
       }
     } catch (IOException e) {
-      said.add(String.valueOf(e.getMessage()));
+      output.add(String.valueOf(e.getMessage()));
     }
-    IOException gone = new IOException("Chromium ended: " + String.join("; ", said));
+    IOException gone = new IOException("Chromium ended: " + String.join("; ", output));
     address.completeExceptionally(gone);
     pending.values().forEach(each -> each.completeExceptionally(gone));
   }
 
   private WebSocket connect(URI address) throws IOException, InterruptedException {
     return await(
-        HttpClient.newHttpClient().newWebSocketBuilder().buildAsync(address, new Ear()),
+        HttpClient.newHttpClient()
+            .newWebSocketBuilder()
+            .buildAsync(address, new DevToolsListener()),
         "a connection");
   }
 
   private static <T> T await(CompletableFuture<T> future, String what)
       throws IOException, InterruptedException {
     try {
-      return future.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+      return future.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(String.valueOf(cause.getMessage()), cause);
     } catch (TimeoutException e) {
-      throw new IOException("Chromium did not provide " + what + " in " + LIMIT, e);
+      throw new IOException("Chromium did not provide " + what + " in " + TIMEOUT, e);
     }
   }
 
   /** Sends a DevTools command and waits for its result. */
   Map<String, Object> command(String method, Map<String, ?> parameters)
       throws IOException, InterruptedException {
-    long id = last.incrementAndGet();
+    long id = lastCommandId.incrementAndGet();
     Map<String, Object> message = new LinkedHashMap<>();
     message.put("id", id);
     message.put("method", method);
@@ -204,7 +206,7 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Sets the viewport size, device pixel ratio and preferred color scheme. */
-  void look(int width, int height, double scale, boolean dark)
+  void setViewport(int width, int height, double scale, boolean dark)
       throws IOException, InterruptedException {
     command(
         "Emulation.setDeviceMetricsOverride",
@@ -222,7 +224,7 @@ final class Chromium implements AutoCloseable {
     // Go through a blank page, because changing only the fragment does not reload.
     command("Page.navigate", Map.of("url", "about:blank"));
     command("Page.navigate", Map.of("url", uri));
-    awaitTrue("document.readyState === 'complete' && location.href !== 'about:blank'", LIMIT);
+    awaitTrue("document.readyState === 'complete' && location.href !== 'about:blank'", TIMEOUT);
   }
 
   /**
@@ -246,14 +248,14 @@ final class Chromium implements AutoCloseable {
     long start = System.nanoTime();
     while (!Boolean.TRUE.equals(evaluate(expression))) {
       if (System.nanoTime() - start > limit.toNanos()) {
-        throw new IOException("still false after " + limit + ": " + expression + "; " + complaints);
+        throw new IOException("still false after " + limit + ": " + expression + "; " + pageErrors);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
   }
 
   /** Returns a PNG of the top of the page. */
-  byte[] picture(int width, int height) throws IOException, InterruptedException {
+  byte[] screenshot(int width, int height) throws IOException, InterruptedException {
     Map<String, Object> result =
         command(
             "Page.captureScreenshot",
@@ -268,21 +270,21 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Returns the page's uncaught exceptions and the browser's logged errors. */
-  List<String> complaints() {
-    return List.copyOf(complaints);
+  List<String> pageErrors() {
+    return List.copyOf(pageErrors);
   }
 
-  void forgetComplaints() {
-    complaints.clear();
+  void clearPageErrors() {
+    pageErrors.clear();
   }
 
   @Override
   public void close() throws IOException {
     socket.abort();
-    end();
+    killAndCleanUp();
   }
 
-  private void end() throws IOException {
+  private void killAndCleanUp() throws IOException {
     List<ProcessHandle> all = new ArrayList<>(process.descendants().toList());
     all.add(process.toHandle());
     all.forEach(ProcessHandle::destroyForcibly);
@@ -307,7 +309,7 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Receives DevTools replies and events. */
-  private final class Ear implements WebSocket.Listener {
+  private final class DevToolsListener implements WebSocket.Listener {
     private final StringBuilder text = new StringBuilder();
 
     @Override
@@ -317,14 +319,14 @@ final class Chromium implements AutoCloseable {
       if (isLast) {
         String whole = text.toString();
         text.setLength(0);
-        hear(whole);
+        onMessage(whole);
       }
       webSocket.request(1);
       return null;
     }
 
     @SuppressWarnings("unchecked") // JSON objects have string keys.
-    private void hear(String message) {
+    private void onMessage(String message) {
       Map<String, Object> json = Json.read(message, Map.class);
       if (json.get("id") instanceof Number id) {
         CompletableFuture<Map<String, Object>> reply = pending.get(id.longValue());
@@ -341,7 +343,7 @@ final class Chromium implements AutoCloseable {
             method.equals("Runtime.exceptionThrown")
                 || (method.equals("Log.entryAdded") && message.contains("\"level\":\"error\""));
         if (error) {
-          complaints.add(message);
+          pageErrors.add(message);
         }
       }
     }

@@ -66,8 +66,8 @@ public final class LabCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    int chosen = checkedPort();
-    String fragment = checkedSettings();
+    int chosen = parsePort();
+    String fragment = parseSettings();
     try (LabServer server = new LabServer(chosen)) {
       Thread atExit = new Thread(server::close, "paddock-lab-exit");
       Runtime.getRuntime().addShutdownHook(atExit);
@@ -81,7 +81,7 @@ public final class LabCommand implements Callable<Integer> {
       }
       System.err.println("Press Ctrl-C to stop.");
       if (open) {
-        open(uri, System.err);
+        openBrowser(uri, System.err);
       }
       new CountDownLatch(1).await();
       return 0;
@@ -97,7 +97,7 @@ public final class LabCommand implements Callable<Integer> {
   /**
    * Opens the browser with the platform's command, because java.awt.Desktop would load all of AWT.
    */
-  private static void open(String uri, PrintStream complaints) {
+  private static void openBrowser(String uri, PrintStream stderr) {
     String program =
         System.getProperty("os.name").startsWith("Mac")
             ? "open"
@@ -108,11 +108,11 @@ public final class LabCommand implements Callable<Integer> {
           .redirectError(ProcessBuilder.Redirect.DISCARD)
           .start();
     } catch (IOException e) {
-      complaints.println("No browser could be opened: " + e.getMessage());
+      stderr.println("No browser could be opened: " + e.getMessage());
     }
   }
 
-  private int checkedPort() {
+  private int parsePort() {
     try {
       int value = Integer.parseInt(port);
       if (value >= 0 && value <= PORT_MAX) {
@@ -121,19 +121,20 @@ public final class LabCommand implements Callable<Integer> {
     } catch (NumberFormatException e) {
       // Reported below, like a number that is out of range.
     }
-    throw refused("--port: must be a whole number from 0 to 65535, is \"" + port + "\"");
+    throw usageError("--port: must be a whole number from 0 to 65535, is \"" + port + "\"");
   }
 
-  private String checkedSettings() {
+  private String parseSettings() {
     String text =
         settings == null ? "" : settings.startsWith("#") ? settings.substring(1) : settings;
     if (!text.matches("[A-Za-z0-9=&;:,._%-]*")) {
-      throw refused("--settings: must be the part after # in a link to a run, is \"" + text + "\"");
+      throw usageError(
+          "--settings: must be the part after # in a link to a run, is \"" + text + "\"");
     }
     return text;
   }
 
-  private ParameterException refused(String message) {
+  private ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }

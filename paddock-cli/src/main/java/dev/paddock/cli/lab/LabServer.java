@@ -40,9 +40,9 @@ final class LabServer implements AutoCloseable {
   private static final int TOKEN_BYTES = 18;
   private static final int PLAN_BYTES_MAX = 4096;
   private static final int STREAMS_MAX = 16;
-  private static final int LINES_AT_ONCE = 500;
+  private static final int BATCH_SIZE = 500;
   private static final long KEEP_ALIVE_MILLIS = 10_000;
-  private static final long GOODBYE_MILLIS = 1000;
+  private static final long SHUTDOWN_GRACE_MILLIS = 1000;
   private static final String CSP =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:;"
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -55,10 +55,10 @@ final class LabServer implements AutoCloseable {
             thread.setDaemon(true);
             return thread;
           });
-  private final Semaphore streams = new Semaphore(STREAMS_MAX);
-  private final Runs runs = new Runs();
+  private final Semaphore streamPermits = new Semaphore(STREAMS_MAX);
+  private final RunQueue runs = new RunQueue();
   private final String token;
-  private final Set<String> names;
+  private final Set<String> allowedHosts;
 
   /** Starts the server. Port 0 picks a free port. */
   LabServer(int port) throws IOException {
@@ -66,7 +66,7 @@ final class LabServer implements AutoCloseable {
     new SecureRandom().nextBytes(random);
     token = Base64.getUrlEncoder().withoutPadding().encodeToString(random);
     server = HttpServer.create(new InetSocketAddress(InetAddress.getByAddress(LOOPBACK), port), 0);
-    names = Set.of("127.0.0.1:" + port(), "localhost:" + port());
+    allowedHosts = Set.of("127.0.0.1:" + port(), "localhost:" + port());
     server.createContext("/", this::handle);
     server.setExecutor(threads);
     server.start();
@@ -82,7 +82,7 @@ final class LabServer implements AutoCloseable {
   }
 
   /** Returns the run, or null if it is unknown or has been evicted. */
-  @Nullable Run run(String id) {
+  @Nullable Run findRun(String id) {
     return runs.find(id);
   }
 
@@ -95,9 +95,9 @@ final class LabServer implements AutoCloseable {
       headers.set("Cache-Control", "no-store");
       headers.set("Cross-Origin-Opener-Policy", "same-origin");
       headers.set("Cross-Origin-Resource-Policy", "same-origin");
-      String refusal = whyRefused(exchange);
+      String refusal = rejectionReason(exchange);
       if (refusal != null) {
-        answer(exchange, 403, "text/plain; charset=utf-8", (refusal + "\n").getBytes(UTF_8));
+        respond(exchange, 403, "text/plain; charset=utf-8", (refusal + "\n").getBytes(UTF_8));
         return;
       }
       route(exchange, exchange.getRequestURI().getPath().substring(token.length() + 2));
@@ -109,9 +109,9 @@ final class LabServer implements AutoCloseable {
     }
   }
 
-  private @Nullable String whyRefused(HttpExchange exchange) {
+  private @Nullable String rejectionReason(HttpExchange exchange) {
     String host = exchange.getRequestHeaders().getFirst("Host");
-    if (host == null || !names.contains(host)) {
+    if (host == null || !allowedHosts.contains(host)) {
       return "Refused: the Host header does not match this server.";
     }
     String origin = exchange.getRequestHeaders().getFirst("Origin");
@@ -131,51 +131,51 @@ final class LabServer implements AutoCloseable {
   private void route(HttpExchange exchange, String path) throws IOException, InterruptedException {
     String method = exchange.getRequestMethod();
     if (path.equals("api/experiments") && method.equals("GET")) {
-      json(exchange, 200, LiveDemo.catalogue());
+      sendJson(exchange, 200, LiveDemo.experimentsJson());
     } else if (path.equals("api/runs") && method.equals("POST")) {
-      begin(exchange);
+      startRun(exchange);
     } else if (path.startsWith("api/runs/")) {
       String[] parts = path.split("/", -1);
       Run run = runs.find(parts[2]);
       if (run == null) {
-        error(exchange, 404, "unknown or expired run");
+        sendError(exchange, 404, "unknown or expired run");
       } else if (parts.length == 4 && parts[3].equals("events") && method.equals("GET")) {
         stream(exchange, run);
       } else if (parts.length == 3 && method.equals("DELETE")) {
         run.cancel();
         exchange.sendResponseHeaders(204, -1);
       } else {
-        error(exchange, 405, "unsupported operation on a run");
+        sendError(exchange, 405, "unsupported operation on a run");
       }
     } else {
-      Pages.Page page = method.equals("GET") ? Pages.find(path) : null;
+      StaticFiles.StaticFile page = method.equals("GET") ? StaticFiles.find(path) : null;
       if (page == null) {
-        error(exchange, 404, "not found");
+        sendError(exchange, 404, "not found");
       } else {
-        answer(exchange, 200, page.type(), page.bytes());
+        respond(exchange, 200, page.type(), page.bytes());
       }
     }
   }
 
-  private void begin(HttpExchange exchange) throws IOException {
+  private void startRun(HttpExchange exchange) throws IOException {
     LivePlan plan;
     try (InputStream body = exchange.getRequestBody()) {
       byte[] bytes = body.readNBytes(PLAN_BYTES_MAX + 1);
       if (bytes.length > PLAN_BYTES_MAX) {
-        error(exchange, 413, "the plan is too long");
+        sendError(exchange, 413, "the plan is too long");
         return;
       }
       plan = Json.read(new String(bytes, UTF_8), LivePlan.class);
     } catch (JacksonException e) {
-      error(exchange, 400, "the plan can't be read: " + e.getOriginalMessage());
+      sendError(exchange, 400, "the plan can't be read: " + e.getOriginalMessage());
       return;
     }
     try {
-      json(exchange, 201, Json.write(Map.of("id", runs.begin(plan).id())));
+      sendJson(exchange, 201, Json.write(Map.of("id", runs.submit(plan).id())));
     } catch (IllegalArgumentException e) {
-      error(exchange, 400, String.valueOf(e.getMessage()));
-    } catch (Runs.FullException e) {
-      error(exchange, 429, String.valueOf(e.getMessage()));
+      sendError(exchange, 400, String.valueOf(e.getMessage()));
+    } catch (RunQueue.FullException e) {
+      sendError(exchange, 429, String.valueOf(e.getMessage()));
     }
   }
 
@@ -184,16 +184,16 @@ final class LabServer implements AutoCloseable {
    * missed.
    */
   private void stream(HttpExchange exchange, Run run) throws IOException, InterruptedException {
-    if (!streams.tryAcquire()) {
-      error(exchange, 503, "too many pages are connected: at most " + STREAMS_MAX);
+    if (!streamPermits.tryAcquire()) {
+      sendError(exchange, 503, "too many pages are connected: at most " + STREAMS_MAX);
       return;
     }
     try {
-      int known = lastKnown(exchange);
+      int known = lastEventId(exchange);
       exchange.getResponseHeaders().set("Content-Type", "text/event-stream; charset=utf-8");
       exchange.sendResponseHeaders(200, 0);
       OutputStream out = exchange.getResponseBody();
-      List<String> lines = run.next(known, LINES_AT_ONCE, KEEP_ALIVE_MILLIS);
+      List<String> lines = run.next(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       while (lines != null) {
         known += lines.size();
         String event =
@@ -202,17 +202,17 @@ final class LabServer implements AutoCloseable {
                 : "id: " + known + "\ndata: [" + String.join(",", lines) + "]\n\n";
         out.write(event.getBytes(UTF_8));
         out.flush();
-        lines = run.next(known, LINES_AT_ONCE, KEEP_ALIVE_MILLIS);
+        lines = run.next(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       }
       // Close before releasing the permit, because close() treats a free permit as a finished
       // stream.
       out.close();
     } finally {
-      streams.release();
+      streamPermits.release();
     }
   }
 
-  private static int lastKnown(HttpExchange exchange) {
+  private static int lastEventId(HttpExchange exchange) {
     String last = exchange.getRequestHeaders().getFirst("Last-Event-ID");
     try {
       return last == null ? 0 : Math.max(0, Integer.parseInt(last));
@@ -222,15 +222,15 @@ final class LabServer implements AutoCloseable {
     }
   }
 
-  private static void error(HttpExchange exchange, int status, String why) throws IOException {
-    json(exchange, status, Json.write(Map.of("error", why)));
+  private static void sendError(HttpExchange exchange, int status, String why) throws IOException {
+    sendJson(exchange, status, Json.write(Map.of("error", why)));
   }
 
-  private static void json(HttpExchange exchange, int status, String json) throws IOException {
-    answer(exchange, status, "application/json; charset=utf-8", json.getBytes(UTF_8));
+  private static void sendJson(HttpExchange exchange, int status, String json) throws IOException {
+    respond(exchange, status, "application/json; charset=utf-8", json.getBytes(UTF_8));
   }
 
-  private static void answer(HttpExchange exchange, int status, String type, byte[] bytes)
+  private static void respond(HttpExchange exchange, int status, String type, byte[] bytes)
       throws IOException {
     exchange.getResponseHeaders().set("Content-Type", type);
     exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
@@ -239,10 +239,10 @@ final class LabServer implements AutoCloseable {
 
   @Override
   public void close() {
-    runs.sayGoodbye();
+    runs.notifyShutdown();
     try {
       // Wait for the open streams to deliver the shutdown event.
-      streams.tryAcquire(STREAMS_MAX, GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
+      streamPermits.tryAcquire(STREAMS_MAX, SHUTDOWN_GRACE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -19,19 +19,19 @@ final class Run {
    */
   static final int LINES_MAX = 200_000;
 
-  private static final String CUT = "{\"t\":\"cut\"}";
-  private static final String STOPPED = "{\"t\":\"stopped\"}";
-  private static final String CLOSED = "{\"t\":\"closed\"}";
-  private static final String END = "{\"t\":\"end\"}";
+  private static final String TRUNCATED_EVENT = "{\"t\":\"cut\"}";
+  private static final String STOPPED_EVENT = "{\"t\":\"stopped\"}";
+  private static final String CLOSED_EVENT = "{\"t\":\"closed\"}";
+  private static final String END_EVENT = "{\"t\":\"end\"}";
 
   private final String id;
   private final LivePlan plan;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final List<String> lines = new ArrayList<>();
-  private boolean over;
+  private boolean finished;
   private boolean cancelled;
-  private boolean judged;
+  private boolean hasResult;
   private @Nullable Thread runner;
 
   Run(String id, LivePlan plan) {
@@ -48,16 +48,16 @@ final class Run {
   }
 
   /** Appends a JSON event. */
-  void tell(String line) {
+  void publish(String line) {
     lock.lock();
     try {
       // Only timeline events may be dropped, never the result.
       boolean mark = line.startsWith("{\"t\":\"mark\"");
-      if (over || (mark && lines.size() > LINES_MAX)) {
+      if (finished || (mark && lines.size() > LINES_MAX)) {
         return;
       }
-      judged |= line.startsWith("{\"t\":\"row\"");
-      lines.add(mark && lines.size() == LINES_MAX ? CUT : line);
+      hasResult |= line.startsWith("{\"t\":\"row\"");
+      lines.add(mark && lines.size() == LINES_MAX ? TRUNCATED_EVENT : line);
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -69,19 +69,19 @@ final class Run {
   }
 
   /** Ends the run because the lab is shutting down. */
-  void endWithLab() {
-    endWith(CLOSED);
+  void endOnShutdown() {
+    endWith(CLOSED_EVENT);
   }
 
   private void endWith(@Nullable String reason) {
     lock.lock();
     try {
-      if (!over) {
-        if (reason != null && !judged) {
+      if (!finished) {
+        if (reason != null && !hasResult) {
           lines.add(reason);
         }
-        lines.add(END);
-        over = true;
+        lines.add(END_EVENT);
+        finished = true;
         runner = null;
         changed.signalAll();
       }
@@ -93,7 +93,7 @@ final class Run {
   boolean isOver() {
     lock.lock();
     try {
-      return over;
+      return finished;
     } finally {
       lock.unlock();
     }
@@ -130,7 +130,7 @@ final class Run {
       if (runner != null) {
         runner.interrupt();
       }
-      endWith(STOPPED);
+      endWith(STOPPED_EVENT);
     } finally {
       lock.unlock();
     }
@@ -154,11 +154,11 @@ final class Run {
     lock.lock();
     try {
       long left = TimeUnit.MILLISECONDS.toNanos(waitMillis);
-      while (lines.size() <= from && !over && left > 0) {
+      while (lines.size() <= from && !finished && left > 0) {
         left = changed.awaitNanos(left);
       }
       if (lines.size() <= from) {
-        return over ? null : List.of();
+        return finished ? null : List.of();
       }
       return List.copyOf(lines.subList(from, Math.min(lines.size(), from + max)));
     } finally {

@@ -15,9 +15,9 @@ import java.util.List;
 
 /** Takes the documentation's screenshots from real runs. */
 final class Screenshots {
-  private static final Duration RUN_LIMIT = Duration.ofMinutes(4);
+  private static final Duration RUN_TIMEOUT = Duration.ofMinutes(4);
   private static final int TERMINAL_WIDTH = 960;
-  private static final String OVER =
+  private static final String IS_DONE_SCRIPT =
       "document.documentElement.dataset.state === 'done' && !!window.paddockLab";
 
   /**
@@ -35,27 +35,28 @@ final class Screenshots {
     Path program = Chromium.find();
     if (program == null) {
       throw new IOException(
-          "screenshots need Chromium: install the chromium package, or set " + Chromium.VARIABLE);
+          "screenshots need Chromium: install the chromium package, or set "
+              + Chromium.PATH_VARIABLE);
     }
     Files.createDirectories(folder);
     try (Chromium browser = new Chromium(program)) {
       for (Shot shot : SHOTS) {
-        browser.look(shot.width(), shot.height(), 1, false);
+        browser.setViewport(shot.width(), shot.height(), 1, false);
         browser.open(uri + "#" + shot.settings() + "&run=1");
-        browser.awaitTrue(OVER, RUN_LIMIT);
+        browser.awaitTrue(IS_DONE_SCRIPT, RUN_TIMEOUT);
         for (boolean dark : List.of(false, true)) {
-          browser.look(shot.width(), shot.height(), 1, dark);
+          browser.setViewport(shot.width(), shot.height(), 1, dark);
           browser.evaluate("window.paddockLab.redraw()");
           Path file = folder.resolve(shot.name() + (dark ? "-dark.png" : "-light.png"));
-          Files.write(file, browser.picture(shot.width(), shot.height()));
+          Files.write(file, browser.screenshot(shot.width(), shot.height()));
           out.println("Saved " + file);
         }
       }
-      browser.look(TERMINAL_WIDTH, 1200, 1, true);
-      browser.open(ToolPicture.page());
+      browser.setViewport(TERMINAL_WIDTH, 1200, 1, true);
+      browser.open(TerminalScreenshot.page());
       Number height = (Number) requireNonNull(browser.evaluate("document.body.offsetHeight"));
       Path file = folder.resolve("tools.png");
-      Files.write(file, browser.picture(TERMINAL_WIDTH, height.intValue()));
+      Files.write(file, browser.screenshot(TERMINAL_WIDTH, height.intValue()));
       out.println("Saved " + file);
     }
   }

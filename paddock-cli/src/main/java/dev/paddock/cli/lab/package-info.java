@@ -1,6 +1,6 @@
 /**
  * Implements {@code paddock lab}, a local web page that charts the demo's experiments live. {@code
- * LabServer} serves the page and its API, and {@code Runs} queues experiments for {@link
+ * LabServer} serves the page and its API, and {@code RunQueue} queues experiments for {@link
  * dev.paddock.cli.demo.LiveDemo}. The page's sources are in {@code paddock-cli/web}.
  *
  * <p>The charts show every phase of an experiment, but the numbers cover only the checked phase.

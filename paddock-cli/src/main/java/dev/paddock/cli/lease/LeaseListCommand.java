@@ -49,28 +49,28 @@ final class LeaseListCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     if (scanKeys < 1) {
-      throw options.refused("--scan-keys: must be at least 1, is " + scanKeys);
+      throw options.usageError("--scan-keys: must be at least 1, is " + scanKeys);
     }
     return options.run(
-        (leases, screen) -> {
-          Leases.Found found = leases.names(scanKeys, screen);
+        (inspector, terminal) -> {
+          LeaseInspector.ScanResult found = inspector.scanNames(scanKeys, terminal);
           List<LeaseView.Report> reports = new ArrayList<>();
           for (String name : found.names()) {
-            LeaseView view = leases.view(name);
+            LeaseView view = inspector.inspect(name);
             reports.add(view.report());
             if (!json) {
-              screen.println(name + ": " + view.summary() + ", " + view.waitersAndHolders());
+              terminal.println(name + ": " + view.summary() + ", " + view.waitersAndHolders());
             }
           }
           if (json) {
-            screen.println(Json.write(reports));
+            terminal.println(Json.write(reports));
           } else if (reports.isEmpty()) {
-            screen.println("no leases");
+            terminal.println("no leases");
           }
           if (!found.complete()) {
-            screen.complain("not all keys were scanned: raise --scan-keys above " + scanKeys);
+            terminal.printError("not all keys were scanned: raise --scan-keys above " + scanKeys);
           }
-          return reports.isEmpty() ? ExitCodes.NO : ExitCodes.OK;
+          return reports.isEmpty() ? ExitCodes.NEGATIVE_RESULT : ExitCodes.OK;
         });
   }
 }

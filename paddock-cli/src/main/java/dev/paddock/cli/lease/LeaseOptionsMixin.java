@@ -9,9 +9,9 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.PaddockException;
 import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.AddressOptions;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.lettuce.LettuceRedlock;
 import io.lettuce.core.RedisException;
 import java.time.Duration;
@@ -28,92 +28,92 @@ final class LeaseOptionsMixin {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;
 
-  @Mixin private AddressOptions where = new AddressOptions();
+  @Mixin private AddressOptions addressOptions = new AddressOptions();
 
   @Option(
       names = "--longest-lease",
       paramLabel = "TIME",
       defaultValue = "1m",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "must match the Redlock's longestLease (default: ${DEFAULT-VALUE})")
   private Duration longestLease = Duration.ofMinutes(1);
 
   @FunctionalInterface
-  interface Work {
-    int with(Leases leases, Screen screen) throws InterruptedException;
+  interface Action {
+    int run(LeaseInspector inspector, Terminal terminal) throws InterruptedException;
   }
 
   /**
    * Connects, runs the action and returns its exit code. Prints Redis errors instead of throwing.
    */
-  int run(Work work) throws InterruptedException {
-    return run(where.address(), work);
+  int run(Action work) throws InterruptedException {
+    return run(addressOptions.address(), work);
   }
 
   /**
-   * Like {@link #run(Work)}, but requires a Redlock address and first passes the group to {@code
+   * Like {@link #run(Action)}, but requires a Redlock address and first passes the group to {@code
    * first}.
    */
-  int runOnRedlock(Consumer<LettuceRedlock> first, Work work) throws InterruptedException {
-    Address group = where.address();
+  int runOnRedlock(Consumer<LettuceRedlock> first, Action work) throws InterruptedException {
+    Address group = addressOptions.address();
     if (!group.isRedlock()) {
-      throw refused("this command needs --redlock with all servers of the group");
+      throw usageError("this command needs --redlock with all servers of the group");
     }
     try {
-      first.accept(group.group(longestLease));
+      first.accept(group.redlockGroup(longestLease));
     } catch (IllegalArgumentException e) {
-      throw refused(String.valueOf(e.getMessage()));
+      throw usageError(String.valueOf(e.getMessage()));
     } catch (PaddockException e) {
-      Screen.of(requireNonNull(spec).commandLine())
-          .complain(AddressOptions.advised(e.getMessage()));
+      Terminal.of(requireNonNull(spec).commandLine())
+          .printError(AddressOptions.withPasswordAdvice(e.getMessage()));
       return ExitCodes.UNREACHABLE;
     }
     return run(group, work);
   }
 
-  private int run(Address address, Work work) throws InterruptedException {
+  private int run(Address address, Action work) throws InterruptedException {
     if (spec == null) {
       throw new IllegalStateException("no command line");
     }
-    Screen screen = Screen.of(spec.commandLine());
+    Terminal terminal = Terminal.of(spec.commandLine());
 
-    try (Leases leases = open(address)) {
-      leases.warnOfReplica(screen);
-      return work.with(leases, screen);
+    try (LeaseInspector inspector = open(address)) {
+      inspector.warnOfReplica(terminal);
+      return work.run(inspector, terminal);
     } catch (PaddockException e) {
-      screen.complain(AddressOptions.advised(e.getMessage()));
+      terminal.printError(AddressOptions.withPasswordAdvice(e.getMessage()));
       return ExitCodes.UNREACHABLE;
     } catch (RedisException e) {
-      screen.complain(address + ": " + e.getMessage());
+      terminal.printError(address + ": " + e.getMessage());
       return ExitCodes.UNREACHABLE;
     }
   }
 
-  private Leases open(Address address) {
+  private LeaseInspector open(Address address) {
     try {
-      return Leases.open(address, where.timeout(), longestLease);
+      return LeaseInspector.open(address, addressOptions.timeout(), longestLease);
     } catch (IllegalArgumentException e) {
-      throw refused(String.valueOf(e.getMessage()));
+      throw usageError(String.valueOf(e.getMessage()));
     }
   }
 
   /** Connects to the former primary given by {@code --old-primary}. */
-  Leases openOld(String uri) {
-    Address old = where.other("--old-primary", uri);
+  LeaseInspector openOldPrimary(String uri) {
+    Address old = addressOptions.parseAddress("--old-primary", uri);
     if (old.isRedlock()) {
-      throw refused("--old-primary: must be a single server, redis://host:port");
+      throw usageError("--old-primary: must be a single server, redis://host:port");
     }
     return open(old);
   }
 
-  String checked(String name) {
+  String validateName(String name) {
     if (name.isEmpty() || name.length() > 200) {
-      throw refused("NAME: must have 1 to 200 characters, has " + name.length());
+      throw usageError("NAME: must have 1 to 200 characters, has " + name.length());
     }
     return name;
   }
 
-  ParameterException refused(String message) {
+  ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }

@@ -9,7 +9,7 @@ import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
+import dev.paddock.cli.tool.Terminal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class LeaseReleaseCommand implements Callable<Integer> {
-  private static final Pattern OWNER = Pattern.compile("[0-9a-f]{32}");
+  private static final Pattern OWNER_PATTERN = Pattern.compile("[0-9a-f]{32}");
 
   @Parameters(paramLabel = "NAME", description = "the lease")
   private String name = "";
@@ -61,7 +61,7 @@ final class LeaseReleaseCommand implements Callable<Integer> {
   private boolean force;
 
   @Option(names = "--yes", description = "skip the confirmation; required without a terminal")
-  private boolean yes;
+  private boolean assumeYes;
 
   @Option(names = "--json", description = "print one JSON object instead of text")
   private boolean json;
@@ -76,55 +76,58 @@ final class LeaseReleaseCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    String lease = options.checked(name);
+    String lease = options.validateName(name);
     if ((owner == null) == !force) {
-      throw options.refused("specify either --owner ID, or --force to release it from any owner");
+      throw options.usageError(
+          "specify either --owner ID, or --force to release it from any owner");
     }
-    if (owner != null && !OWNER.matcher(owner).matches()) {
-      throw options.refused(
+    if (owner != null && !OWNER_PATTERN.matcher(owner).matches()) {
+      throw options.usageError(
           "--owner: must be 32 hexadecimal digits, as printed by lease show, is \"" + owner + "\"");
     }
-    if (yes && !force) {
-      throw options.refused("--yes applies only to --force: --owner needs no confirmation");
+    if (assumeYes && !force) {
+      throw options.usageError("--yes applies only to --force: --owner needs no confirmation");
     }
-    return options.run((leases, screen) -> release(leases, screen, lease));
+    return options.run((inspector, terminal) -> release(inspector, terminal, lease));
   }
 
-  private int release(Leases leases, Screen screen, String lease) throws InterruptedException {
+  private int release(LeaseInspector inspector, Terminal terminal, String lease)
+      throws InterruptedException {
     if (owner != null) {
-      return released(leases, screen, lease, List.of(owner));
+      return releaseOwners(inspector, terminal, lease, List.of(owner));
     }
-    LeaseView view = leases.view(lease);
+    LeaseView view = inspector.inspect(lease);
     List<String> owners = view.owners();
     if (owners.isEmpty()) {
-      told(screen, lease, List.of(), lease + ": " + view.summary());
+      report(terminal, lease, List.of(), lease + ": " + view.summary());
       return view.inspection().verdict() == LeaseInspection.Verdict.UNKNOWN
           ? ExitCodes.UNREACHABLE
-          : ExitCodes.NO;
+          : ExitCodes.NEGATIVE_RESULT;
     }
-    if (!yes) {
+    if (!assumeYes) {
       if (!json) {
-        view.print(screen);
+        view.print(terminal);
       }
       Boolean answer =
-          screen.confirm("Release it? A running holder will lose its lease but keep running.");
+          terminal.confirm("Release it? A running holder will lose its lease but keep running.");
       if (answer == null) {
-        throw options.refused("--force asks before it releases: without a terminal add --yes");
+        throw options.usageError("--force asks before it releases: without a terminal add --yes");
       }
       if (!answer) {
-        told(screen, lease, List.of(), "not released");
-        return ExitCodes.NO;
+        report(terminal, lease, List.of(), "not released");
+        return ExitCodes.NEGATIVE_RESULT;
       }
     }
-    return released(leases, screen, lease, owners);
+    return releaseOwners(inspector, terminal, lease, owners);
   }
 
-  private int released(Leases leases, Screen screen, String lease, List<String> owners)
+  private int releaseOwners(
+      LeaseInspector inspector, Terminal terminal, String lease, List<String> owners)
       throws InterruptedException {
     List<String> released = new ArrayList<>();
     StringBuilder text = new StringBuilder();
     for (String each : owners) {
-      boolean done = leases.release(lease, each);
+      boolean done = inspector.release(lease, each);
       if (done) {
         released.add(each);
       }
@@ -133,11 +136,11 @@ final class LeaseReleaseCommand implements Callable<Integer> {
           .append(done ? ": released; it was held by " : ": not released, it is not held by ")
           .append(each);
     }
-    told(screen, lease, released, text.toString());
-    return released.size() == owners.size() ? ExitCodes.OK : ExitCodes.NO;
+    report(terminal, lease, released, text.toString());
+    return released.size() == owners.size() ? ExitCodes.OK : ExitCodes.NEGATIVE_RESULT;
   }
 
-  private void told(Screen screen, String lease, List<String> released, String text) {
-    screen.println(json ? Json.write(new Report(lease, released, text)) : text);
+  private void report(Terminal terminal, String lease, List<String> released, String text) {
+    terminal.println(json ? Json.write(new Report(lease, released, text)) : text);
   }
 }

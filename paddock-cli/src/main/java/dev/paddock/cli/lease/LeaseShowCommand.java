@@ -57,25 +57,25 @@ final class LeaseShowCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    String lease = options.checked(name);
+    String lease = options.validateName(name);
     return options.run(
-        (leases, screen) -> {
-          LeaseView view = leases.view(lease);
+        (inspector, terminal) -> {
+          LeaseView view = inspector.inspect(lease);
           boolean whole = true;
           if (oldPrimary != null) {
-            try (Leases old = options.openOld(oldPrimary)) {
-              view = Leases.beside(view, old.view(lease));
+            try (LeaseInspector old = options.openOldPrimary(oldPrimary)) {
+              view = LeaseInspector.merge(view, old.inspect(lease));
             } catch (PaddockException e) {
               whole = false;
-              screen.complain(
+              terminal.printError(
                   "--old-primary is unreachable, so a second holder is not ruled out: "
                       + e.getMessage());
             }
           }
           if (json) {
-            screen.println(Json.write(view.report()));
+            terminal.println(Json.write(view.report()));
           } else {
-            view.print(screen);
+            view.print(terminal);
           }
           return whole ? view.exitCode() : ExitCodes.UNREACHABLE;
         });

@@ -8,9 +8,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseInspection.Verdict;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,14 +31,14 @@ record LeaseView(
     LeaseInspection inspection, @Nullable Integer waiting, boolean redlock, long atMillis) {
 
   /** The remaining time of a lease whose key has no TTL. Paddock never creates such a key. */
-  private static final Duration FOR_EVER = Duration.ofMillis(Long.MAX_VALUE);
+  private static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
 
-  private static Duration left(LeaseInspection.Node node) {
-    return node.owner() != null && node.remaining().isZero() ? FOR_EVER : node.remaining();
+  private static Duration remainingOn(LeaseInspection.Node node) {
+    return node.owner() != null && node.remaining().isZero() ? FOREVER : node.remaining();
   }
 
-  private boolean isEndless() {
-    return remaining().equals(FOR_EVER);
+  private boolean neverExpires() {
+    return remaining().equals(FOREVER);
   }
 
   /**
@@ -76,7 +76,7 @@ record LeaseView(
                         address(node),
                         node.owner(),
                         Long.toString(node.token()),
-                        left(node).equals(FOR_EVER) ? -1 : node.remaining().toMillis(),
+                        remainingOn(node).equals(FOREVER) ? -1 : node.remaining().toMillis(),
                         node.error(),
                         node.holder()))
             .toList(),
@@ -93,7 +93,7 @@ record LeaseView(
   int exitCode() {
     return switch (inspection.verdict()) {
       case HELD -> ExitCodes.OK;
-      case FREE -> ExitCodes.NO;
+      case FREE -> ExitCodes.NEGATIVE_RESULT;
       case SPLIT, TWO_HOLDERS -> ExitCodes.FAULT;
       case UNKNOWN -> ExitCodes.UNREACHABLE;
     };
@@ -117,7 +117,7 @@ record LeaseView(
     List<Duration> lives =
         inspection.nodes().stream()
             .filter(node -> node.owner() != null)
-            .map(LeaseView::left)
+            .map(LeaseView::remainingOn)
             .sorted()
             .toList();
     if (lives.isEmpty()) {
@@ -140,9 +140,9 @@ record LeaseView(
           "held by "
               + owners().get(0)
               + of
-              + (isEndless()
+              + (neverExpires()
                   ? ", forever: its key has no TTL"
-                  : ", for " + Spans.text(remaining()) + " unless extended");
+                  : ", for " + Durations.format(remaining()) + " unless extended");
       case SPLIT ->
           "not held: the servers are split between "
               + owners().size()
@@ -156,7 +156,7 @@ record LeaseView(
   }
 
   /** Returns a string that changes when the lease changes, ignoring its remaining time. */
-  String state() {
+  String fingerprint() {
     StringBuilder state = new StringBuilder(inspection.verdict().name());
     for (LeaseInspection.Node node : inspection.nodes()) {
       state
@@ -164,7 +164,7 @@ record LeaseView(
           .append(Objects.requireNonNullElse(node.owner(), "-"))
           .append(' ')
           .append(node.token())
-          .append(left(node).equals(FOR_EVER) ? " for ever" : "")
+          .append(remainingOn(node).equals(FOREVER) ? " for ever" : "")
           .append(' ')
           .append(Objects.requireNonNullElse(node.error(), ""));
     }
@@ -184,29 +184,29 @@ record LeaseView(
         .map(holder -> "holder: " + holder.replaceAll("\\p{Cc}", "?"));
   }
 
-  void print(Screen screen) {
+  void print(Terminal terminal) {
     String style =
         switch (inspection.verdict()) {
           case FREE, HELD -> "bold";
           case SPLIT, UNKNOWN -> "fg(yellow),bold";
           case TWO_HOLDERS -> "fg(red),bold";
         };
-    screen.println(inspection.name() + ": " + screen.styled(style, summary()));
-    holders().forEach(screen::println);
-    screen.println(waitingText());
-    screen.println("Redis key: " + redisKey());
-    screen.println("");
-    screen.println(line("server", "owner", "token", "remaining"));
+    terminal.println(inspection.name() + ": " + terminal.styled(style, summary()));
+    holders().forEach(terminal::println);
+    terminal.println(waitingText());
+    terminal.println("Redis key: " + redisKey());
+    terminal.println("");
+    terminal.println(formatRow("server", "owner", "token", "remaining"));
     for (LeaseInspection.Node node : inspection.nodes()) {
       boolean held = node.owner() != null;
-      screen.println(
-          line(
+      terminal.println(
+          formatRow(
               address(node),
               held ? String.valueOf(node.owner()) : node.error() == null ? "nobody" : "?",
               held ? Long.toString(node.token()) : "",
-              held ? life(left(node)) : ""));
+              held ? formatRemaining(remainingOn(node)) : ""));
       if (node.error() != null) {
-        screen.println("  " + screen.styled("fg(yellow)", node.error()));
+        terminal.println("  " + terminal.styled("fg(yellow)", node.error()));
       }
     }
   }
@@ -218,8 +218,8 @@ record LeaseView(
     return node.node().replaceFirst(", connection [0-9]+$", "");
   }
 
-  private static String life(Duration remaining) {
-    return remaining.equals(FOR_EVER) ? "no TTL!" : Spans.text(remaining);
+  private static String formatRemaining(Duration remaining) {
+    return remaining.equals(FOREVER) ? "no TTL!" : Durations.format(remaining);
   }
 
   private String waitingText() {
@@ -236,7 +236,7 @@ record LeaseView(
     };
   }
 
-  private static String line(String node, String owner, String token, String remaining) {
+  private static String formatRow(String node, String owner, String token, String remaining) {
     return String.format(Locale.ROOT, "  %-22s %-32s  %-19s  %s", node, owner, token, remaining)
         .stripTrailing();
   }

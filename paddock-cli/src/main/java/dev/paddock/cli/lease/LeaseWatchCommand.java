@@ -8,10 +8,10 @@ import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Pausing;
-import dev.paddock.cli.tool.Screen;
-import dev.paddock.cli.tool.Spans;
+import dev.paddock.cli.tool.PollTimer;
+import dev.paddock.cli.tool.Terminal;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -48,8 +48,8 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class LeaseWatchCommand implements Callable<Integer> {
-  private static final Duration EVERY_MIN = Duration.ofMillis(10);
-  private static final DateTimeFormatter TIME =
+  private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);
+  private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneId.systemDefault());
 
   @Parameters(paramLabel = "NAME", description = "the lease")
@@ -61,55 +61,55 @@ final class LeaseWatchCommand implements Callable<Integer> {
       names = "--every",
       paramLabel = "TIME",
       defaultValue = "500ms",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "polling interval, at least 10ms (default: ${DEFAULT-VALUE})")
-  private Duration every = Duration.ofMillis(500);
+  private Duration pollInterval = Duration.ofMillis(500);
 
   @Option(
       names = "--for",
       paramLabel = "TIME",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "how long to watch (default: until Ctrl-C)")
-  private @Nullable Duration length;
+  private @Nullable Duration duration;
 
   @Option(names = "--json", description = "print a JSON object on each line")
   private boolean json;
 
   @Override
   public Integer call() throws InterruptedException {
-    String lease = options.checked(name);
-    if (every.compareTo(EVERY_MIN) < 0) {
-      throw options.refused("--every: must be at least 10ms");
+    String lease = options.validateName(name);
+    if (pollInterval.compareTo(MIN_POLL_INTERVAL) < 0) {
+      throw options.usageError("--every: must be at least 10ms");
     }
     return options.run(
-        (leases, screen) -> {
-          Pausing pausing = new Pausing(length);
+        (inspector, terminal) -> {
+          PollTimer timer = new PollTimer(duration);
           String state = "";
           Duration remaining = Duration.ZERO;
           do {
             try {
-              LeaseView view = leases.view(lease);
-              boolean changed = !view.state().equals(state);
+              LeaseView view = inspector.inspect(lease);
+              boolean changed = !view.fingerprint().equals(state);
               boolean extended = !changed && view.remaining().compareTo(remaining) > 0;
               if (changed || extended) {
-                print(screen, view, extended);
+                print(terminal, view, extended);
               }
-              state = view.state();
+              state = view.fingerprint();
               remaining = view.remaining();
             } catch (PaddockException e) {
               if (!state.equals(e.getMessage())) {
-                screen.complain(TIME.format(Instant.now()) + "  " + e.getMessage());
+                terminal.printError(TIME_FORMAT.format(Instant.now()) + "  " + e.getMessage());
               }
               state = String.valueOf(e.getMessage());
             }
-          } while (pausing.pause(every));
+          } while (timer.pause(pollInterval));
           return ExitCodes.OK;
         });
   }
 
-  private void print(Screen screen, LeaseView view, boolean extended) {
+  private void print(Terminal terminal, LeaseView view, boolean extended) {
     if (json) {
-      screen.println(Json.write(view.report()));
+      terminal.println(Json.write(view.report()));
       return;
     }
     StringBuilder tokens = new StringBuilder();
@@ -118,8 +118,8 @@ final class LeaseWatchCommand implements Callable<Integer> {
         .map(node -> Long.toString(node.token()))
         .distinct()
         .forEach(token -> tokens.append(tokens.isEmpty() ? ", token " : " and ").append(token));
-    screen.println(
-        TIME.format(Instant.ofEpochMilli(view.atMillis()))
+    terminal.println(
+        TIME_FORMAT.format(Instant.ofEpochMilli(view.atMillis()))
             + "  "
             + (extended ? "extended: " : "")
             + view.summary()

@@ -53,6 +53,6 @@ final class RedlockBootstrapCommand implements Callable<Integer> {
         newServers ? RedlockBootstrap.NEW_SERVERS : RedlockBootstrap.MEMORY_LOST;
     return options.runOnRedlock(
         group -> group.bootstrap(occasion),
-        (leases, screen) -> RedlockStatusCommand.report(leases, screen, json));
+        (inspector, terminal) -> RedlockStatusCommand.report(inspector, terminal, json));
   }
 }

@@ -9,7 +9,7 @@ import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Screen;
+import dev.paddock.cli.tool.Terminal;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -46,12 +46,13 @@ final class RedlockStatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    return options.runOnRedlock(group -> {}, (leases, screen) -> report(leases, screen, json));
+    return options.runOnRedlock(
+        group -> {}, (inspector, terminal) -> report(inspector, terminal, json));
   }
 
-  static int report(Leases leases, Screen screen, boolean json) {
+  static int report(LeaseInspector inspector, Terminal terminal, boolean json) {
     // Inspecting any name reports the state of every server.
-    List<LeaseInspection.Node> nodes = leases.view("status").inspection().nodes();
+    List<LeaseInspection.Node> nodes = inspector.inspect("status").inspection().nodes();
     List<Server> servers =
         nodes.stream()
             .map(node -> new Server(node.node(), node.error() == null, node.error()))
@@ -59,17 +60,18 @@ final class RedlockStatusCommand implements Callable<Integer> {
     int voting = (int) servers.stream().filter(Server::voting).count();
     int majority = servers.size() / 2 + 1;
     if (json) {
-      screen.println(Json.write(new Report(voting, majority, servers)));
+      terminal.println(Json.write(new Report(voting, majority, servers)));
     } else {
-      screen.println(voting + " of " + servers.size() + " servers vote; leases need " + majority);
+      terminal.println(voting + " of " + servers.size() + " servers vote; leases need " + majority);
       for (Server server : servers) {
-        screen.println("  " + server.node() + "  " + (server.voting() ? "votes" : server.error()));
+        terminal.println(
+            "  " + server.node() + "  " + (server.voting() ? "votes" : server.error()));
       }
       if (voting < majority) {
-        screen.println(
+        terminal.println(
             "If the servers are new or lost their data, see ./paddock lease bootstrap --help.");
       } else if (voting < servers.size()) {
-        screen.println(
+        terminal.println(
             "Do not restart another server yet. Running clients readmit restarted servers.");
       }
     }
@@ -78,6 +80,6 @@ final class RedlockStatusCommand implements Callable<Integer> {
     }
     return voting == servers.size()
         ? ExitCodes.OK
-        : voting >= majority ? ExitCodes.NO : ExitCodes.FAULT;
+        : voting >= majority ? ExitCodes.NEGATIVE_RESULT : ExitCodes.FAULT;
   }
 }

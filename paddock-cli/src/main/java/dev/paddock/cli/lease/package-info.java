@@ -1,6 +1,6 @@
 /**
- * Implements {@code paddock lease}. {@code Leases} talks to Redis, and {@code LeaseView} formats
- * the state of one lease.
+ * Implements {@code paddock lease}. {@code LeaseInspector} talks to Redis, and {@code LeaseView}
+ * formats the state of one lease.
  */
 @NullMarked
 package dev.paddock.cli.lease;

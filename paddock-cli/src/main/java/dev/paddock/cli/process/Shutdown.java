@@ -11,17 +11,17 @@ import java.util.concurrent.TimeUnit;
  * exit first. Check here before reporting their failures as errors.
  */
 public final class Shutdown {
-  private static final long SOON_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long POLL_MILLIS = 20;
 
   private Shutdown() {}
 
   /** Waits up to two seconds for a shutdown to begin, and returns whether one has. */
-  public static boolean comesSoon() {
+  public static boolean isImminent() {
     long start = System.nanoTime();
     try {
-      while (!isUnderWay()) {
-        if (System.nanoTime() - start > SOON_NANOS) {
+      while (!isInProgress()) {
+        if (System.nanoTime() - start > GRACE_NANOS) {
           return false;
         }
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -29,11 +29,11 @@ public final class Shutdown {
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return isUnderWay();
+      return isInProgress();
     }
   }
 
-  public static boolean isUnderWay() {
+  public static boolean isInProgress() {
     Thread probe = new Thread(() -> {}, "paddock-demo-probe");
     try {
       Runtime.getRuntime().addShutdownHook(probe);

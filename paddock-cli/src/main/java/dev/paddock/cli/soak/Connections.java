@@ -37,18 +37,18 @@ import org.slf4j.LoggerFactory;
  */
 final class Connections implements AutoCloseable {
   /** Generous, because all workers start together, possibly on few cores. */
-  private static final Duration CONNECT_MAX = Duration.ofSeconds(30);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration TOPOLOGY_PERIOD = Duration.ofSeconds(2);
+  private static final Duration TOPOLOGY_REFRESH_PERIOD = Duration.ofSeconds(2);
 
-  private final Told.Hello hello;
+  private final Instruction.Init init;
   private final @Nullable ClientResources resources;
   private final @Nullable AbstractRedisClient client;
 
-  Connections(Told.Hello hello) {
-    this.hello = hello;
-    beQuiet();
-    if (hello.links().isEmpty()) {
+  Connections(Instruction.Init init) {
+    this.init = init;
+    silenceLettuce();
+    if (init.proxyPorts().isEmpty()) {
       resources = null;
       client = null;
       return;
@@ -57,25 +57,28 @@ final class Connections implements AutoCloseable {
         ClientResources.builder()
             .socketAddressResolver(
                 MappingSocketAddressResolver.create(
-                    DnsResolver.unresolved(), address -> link(address, hello.links())))
+                    DnsResolver.unresolved(), address -> proxyAddress(address, init.proxyPorts())))
             .build();
     resources = shared;
-    client = hello.topology() == Topology.CLUSTER ? cluster(shared, hello.uris()) : one(shared);
+    client =
+        init.topology() == Topology.CLUSTER
+            ? clusterClient(shared, init.uris())
+            : standaloneClient(shared);
   }
 
   /** Turns off Lettuce's logging, because the soak test breaks connections on purpose. */
-  static void beQuiet() {
+  static void silenceLettuce() {
     if (LoggerFactory.getLogger("io.lettuce") instanceof Logger logger) {
       logger.setLevel(Level.OFF);
     }
   }
 
-  private static HostAndPort link(HostAndPort address, Map<Integer, Integer> links) {
-    Integer port = links.get(address.getPort());
+  private static HostAndPort proxyAddress(HostAndPort address, Map<Integer, Integer> proxyPorts) {
+    Integer port = proxyPorts.get(address.getPort());
     return port == null ? address : HostAndPort.of("127.0.0.1", port);
   }
 
-  private static RedisClient one(ClientResources resources) {
+  private static RedisClient standaloneClient(ClientResources resources) {
     RedisClient client = RedisClient.create(resources);
     client.setOptions(
         ClientOptions.builder()
@@ -84,7 +87,7 @@ final class Connections implements AutoCloseable {
     return client;
   }
 
-  private static RedisClusterClient cluster(ClientResources resources, List<String> uris) {
+  private static RedisClusterClient clusterClient(ClientResources resources, List<String> uris) {
     List<RedisURI> nodes =
         uris.stream()
             .flatMap(uri -> Arrays.stream(uri.replace("redis://", "").split(",", -1)))
@@ -96,7 +99,7 @@ final class Connections implements AutoCloseable {
             .timeoutOptions(TimeoutOptions.builder().timeoutCommands(false).build())
             .topologyRefreshOptions(
                 ClusterTopologyRefreshOptions.builder()
-                    .enablePeriodicRefresh(TOPOLOGY_PERIOD)
+                    .enablePeriodicRefresh(TOPOLOGY_REFRESH_PERIOD)
                     .build())
             .build());
     return client;
@@ -106,32 +109,32 @@ final class Connections implements AutoCloseable {
     Paddock.Builder builder = Paddock.newBuilder();
     if (client instanceof RedisClusterClient cluster) {
       builder.store(LettuceRedis.using(cluster));
-    } else if (client instanceof RedisClient one) {
-      builder.store(LettuceRedis.using(one, RedisURI.create(hello.uris().get(0))));
+    } else if (client instanceof RedisClient standalone) {
+      builder.store(LettuceRedis.using(standalone, RedisURI.create(init.uris().get(0))));
     } else {
-      builder.store(hello.uris().get(0));
+      builder.store(init.uris().get(0));
     }
     return builder
-        .connectTimeout(CONNECT_MAX)
-        .commandTimeout(Terms.COMMAND_TIMEOUT)
+        .connectTimeout(CONNECT_TIMEOUT)
+        .commandTimeout(Parameters.COMMAND_TIMEOUT)
         .listener(listener)
         .build();
   }
 
   LeaseLock leases(LeaseListener listener) {
     LeaseLock.Builder builder = LeaseLock.newBuilder();
-    if (hello.topology() == Topology.REDLOCK) {
-      builder.store(LettuceRedis.redlock(hello.uris()).longestLease(Terms.LONGEST_LEASE));
+    if (init.topology() == Topology.REDLOCK) {
+      builder.store(LettuceRedis.redlock(init.uris()).longestLease(Parameters.LONGEST_LEASE));
     } else if (client instanceof RedisClusterClient cluster) {
       builder.store(LettuceRedis.leasesUsing(cluster));
-    } else if (client instanceof RedisClient one) {
-      builder.store(LettuceRedis.leasesUsing(one, RedisURI.create(hello.uris().get(0))));
+    } else if (client instanceof RedisClient standalone) {
+      builder.store(LettuceRedis.leasesUsing(standalone, RedisURI.create(init.uris().get(0))));
     } else {
-      builder.store(LettuceRedis.leases(hello.uris().get(0)));
+      builder.store(LettuceRedis.leases(init.uris().get(0)));
     }
     return builder
-        .connectTimeout(CONNECT_MAX)
-        .commandTimeout(Terms.COMMAND_TIMEOUT)
+        .connectTimeout(CONNECT_TIMEOUT)
+        .commandTimeout(Parameters.COMMAND_TIMEOUT)
         .listener(listener)
         .build();
   }

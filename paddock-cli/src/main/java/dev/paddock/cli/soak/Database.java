@@ -30,18 +30,18 @@ import org.jspecify.annotations.Nullable;
 
 /** The soak's own database server: PostgreSQL, or H2 for registers if none is installed. */
 final class Database implements AutoCloseable {
-  private static final long LIMIT_SECONDS = 60;
-  private static final String VARIABLE = "PADDOCK_POSTGRES";
-  private static final String INSTALL =
+  private static final long STARTUP_TIMEOUT_SECONDS = 60;
+  private static final String PATH_VARIABLE = "PADDOCK_POSTGRES";
+  private static final String INSTALL_ADVICE =
       "Install it with \"apt-get install postgresql\", \"brew install postgresql\" or"
           + " \"micromamba install -c conda-forge postgresql\", and if initdb is then neither on the PATH nor in /usr/lib/postgresql, set "
-          + VARIABLE
+          + PATH_VARIABLE
           + " to its folder.";
 
   /** Called {@code nogroup} on Debian and {@code nobody} elsewhere. */
   private static final int UNPRIVILEGED_GROUP = 65534;
 
-  private static final Path DEBIAN = Paths.get("/usr/lib/postgresql");
+  private static final Path DEBIAN_INSTALL_DIR = Paths.get("/usr/lib/postgresql");
 
   private final String name;
   private final String url;
@@ -61,33 +61,37 @@ final class Database implements AutoCloseable {
   static Database start(Path folder, PrintStream progress)
       throws IOException, InterruptedException {
     try {
-      Path programs = programs();
+      Path programs = findBinaries();
       if (programs != null) {
-        return postgres(programs, folder);
+        return launchPostgres(programs, folder);
       }
       progress.println("No PostgreSQL is installed: the registers are in H2.");
     } catch (SoakException e) {
       progress.println("The registers are in H2: " + e.getMessage());
     }
-    return h2(folder);
+    return startH2(folder);
   }
 
   /** Starts PostgreSQL, or throws with installation instructions. */
   static Database startPostgres(Path folder) throws IOException, InterruptedException {
-    Path programs = programs();
+    Path programs = findBinaries();
     if (programs == null) {
-      throw new SoakException("PostgreSQL is not installed. " + INSTALL);
+      throw new SoakException("PostgreSQL is not installed. " + INSTALL_ADVICE);
     }
-    return postgres(programs, folder);
+    return launchPostgres(programs, folder);
   }
 
-  private static @Nullable Path programs() throws IOException {
-    String named = System.getenv(VARIABLE);
+  private static @Nullable Path findBinaries() throws IOException {
+    String named = System.getenv(PATH_VARIABLE);
     if (named != null && !named.isEmpty()) {
       Path folder = Paths.get(named).toAbsolutePath();
-      if (!hasPrograms(folder)) {
+      if (!hasBinaries(folder)) {
         throw new SoakException(
-            VARIABLE + " names " + folder + ", which has no initdb and postgres. " + INSTALL);
+            PATH_VARIABLE
+                + " names "
+                + folder
+                + ", which has no initdb and postgres. "
+                + INSTALL_ADVICE);
       }
       return folder;
     }
@@ -96,18 +100,18 @@ final class Database implements AutoCloseable {
     for (String each : (path == null ? "" : path).split(File.pathSeparator, -1)) {
       folders.add(Paths.get(each).toAbsolutePath());
     }
-    if (Files.isDirectory(DEBIAN)) {
-      try (Stream<Path> versions = Files.list(DEBIAN)) {
+    if (Files.isDirectory(DEBIAN_INSTALL_DIR)) {
+      try (Stream<Path> versions = Files.list(DEBIAN_INSTALL_DIR)) {
         versions
             .sorted(Comparator.reverseOrder())
             .map(version -> version.resolve("bin"))
             .forEach(folders::add);
       }
     }
-    return folders.stream().filter(Database::hasPrograms).findFirst().orElse(null);
+    return folders.stream().filter(Database::hasBinaries).findFirst().orElse(null);
   }
 
-  private static boolean hasPrograms(Path folder) {
+  private static boolean hasBinaries(Path folder) {
     return Files.isExecutable(folder.resolve("initdb"))
         && Files.isExecutable(folder.resolve("postgres"));
   }
@@ -129,10 +133,10 @@ final class Database implements AutoCloseable {
   /**
    * Builds a command line that drops root privileges, because PostgreSQL refuses to run as root.
    */
-  private static List<String> words(Path program, String... options) {
-    List<String> words = new ArrayList<>();
+  private static List<String> unprivilegedCommand(Path program, String... options) {
+    List<String> command = new ArrayList<>();
     if ("root".equals(System.getProperty("user.name"))) {
-      words.addAll(
+      command.addAll(
           List.of(
               "setpriv",
               "--reuid=" + unprivilegedUser().getName(),
@@ -140,12 +144,12 @@ final class Database implements AutoCloseable {
               "--clear-groups",
               "--"));
     }
-    words.add(program.toString());
-    words.addAll(List.of(options));
-    return words;
+    command.add(program.toString());
+    command.addAll(List.of(options));
+    return command;
   }
 
-  private static Database postgres(Path programs, Path folder)
+  private static Database launchPostgres(Path programs, Path folder)
       throws IOException, InterruptedException {
     Path home = Files.createDirectory(folder.resolve("postgres"));
     if ("root".equals(System.getProperty("user.name"))) {
@@ -156,7 +160,7 @@ final class Database implements AutoCloseable {
     Process init =
         run(
             log,
-            words(
+            unprivilegedCommand(
                 programs.resolve("initdb"),
                 "--pgdata=" + data,
                 "--username=soak",
@@ -164,15 +168,15 @@ final class Database implements AutoCloseable {
                 "--encoding=UTF8",
                 "--locale=C",
                 "--no-sync"));
-    if (!init.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || init.exitValue() != 0) {
+    if (!init.waitFor(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS) || init.exitValue() != 0) {
       init.destroyForcibly();
       throw new SoakException("initdb failed: " + Files.readString(log, UTF_8).strip());
     }
     int port = freePort();
     Process process =
-        runToTheEnd(
+        runUntilJvmExit(
             log,
-            words(
+            unprivilegedCommand(
                 programs.resolve("postgres"),
                 "-D",
                 data.toString(),
@@ -195,7 +199,7 @@ final class Database implements AutoCloseable {
             "PostgreSQL " + version, url, folder, List.of(process.pid()), () -> stop(process));
       } catch (SQLException e) {
         if (!process.isAlive()
-            || System.nanoTime() - start > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
+            || System.nanoTime() - start > TimeUnit.SECONDS.toNanos(STARTUP_TIMEOUT_SECONDS)) {
           process.destroyForcibly();
           throw new SoakException(
               "PostgreSQL did not start: " + Files.readString(log, UTF_8).strip(), e);
@@ -206,22 +210,22 @@ final class Database implements AutoCloseable {
   }
 
   /** Like {@link #run}, but kills the process when this JVM exits. */
-  private static Process runToTheEnd(Path log, List<String> words) {
-    Process process = run(log, words);
+  private static Process runUntilJvmExit(Path log, List<String> command) {
+    Process process = run(log, command);
     Runtime.getRuntime()
         .addShutdownHook(new Thread(process::destroyForcibly, "paddock-soak-database"));
     return process;
   }
 
-  private static Process run(Path log, List<String> words) {
+  private static Process run(Path log, List<String> command) {
     try {
-      return new ProcessBuilder(words)
+      return new ProcessBuilder(command)
           .directory(new File("/"))
           .redirectErrorStream(true)
           .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
           .start();
     } catch (IOException e) {
-      throw new SoakException("can't run " + words.get(0), e);
+      throw new SoakException("can't run " + command.get(0), e);
     }
   }
 
@@ -231,7 +235,7 @@ final class Database implements AutoCloseable {
     }
   }
 
-  private static Database h2(Path folder) throws IOException {
+  private static Database startH2(Path folder) throws IOException {
     try {
       Server server =
           Server.createTcpServer(

@@ -45,17 +45,17 @@ enum Fault {
   /** Temporarily shifts a server's clock. */
   CLOCK_JUMP(false, "clock jump");
 
-  private final boolean alone;
+  private final boolean exclusive;
   private final String description;
 
-  Fault(boolean alone, String description) {
-    this.alone = alone;
+  Fault(boolean exclusive, String description) {
+    this.exclusive = exclusive;
     this.description = description;
   }
 
   /** Returns whether this fault needs healthy servers, and so cannot be combined with another. */
-  boolean isAlone() {
-    return alone;
+  boolean isExclusive() {
+    return exclusive;
   }
 
   String description() {
@@ -70,7 +70,7 @@ enum Fault {
     return Arrays.stream(values()).map(Fault::option).toList();
   }
 
-  static List<Fault> allBut(Set<Fault> left) {
+  static List<Fault> allExcept(Set<Fault> left) {
     return Arrays.stream(values()).filter(each -> !left.contains(each)).toList();
   }
 }

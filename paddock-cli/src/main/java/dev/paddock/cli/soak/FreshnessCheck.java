@@ -17,34 +17,35 @@ final class FreshnessCheck {
    *
    * @param version the source's version when the invalidation began
    */
-  record Invalidation(long version, long begun, long ended) {}
+  record Invalidation(long version, long startNanos, long endNanos) {}
 
   /** A read that returned a value. */
-  record Read(String worker, int key, long begun, long ended, long version) {}
+  record Read(String worker, int key, long startNanos, long endNanos, long version) {}
 
   private FreshnessCheck() {}
 
   /** Checks one read against the invalidations of its key, which may be in any order. */
-  static List<Violation> judge(Read read, List<Invalidation> invalidations, List<Span> forgetful) {
+  static List<Violation> check(
+      Read read, List<Invalidation> invalidations, List<Interval> dataLossPeriods) {
     List<Violation> violations = new ArrayList<>();
     Invalidation latest = null;
     for (Invalidation each : invalidations) {
-      if (each.ended < read.begun && (latest == null || each.version > latest.version)) {
+      if (each.endNanos < read.startNanos && (latest == null || each.version > latest.version)) {
         latest = each;
       }
     }
     if (latest != null
         && read.version < latest.version
-        && !Span.anyTouches(forgetful, latest.begun, read.ended)) {
+        && !Interval.anyOverlaps(dataLossPeriods, latest.startNanos, read.endNanos)) {
       violations.add(
           new Violation(
               "freshness",
               "worker " + read.worker + " read an old value of key " + read.key,
-              read.begun,
+              read.startNanos,
               "version "
                   + latest.version
                   + " or later, whose invalidation had returned "
-                  + Terms.seconds(read.begun - latest.ended)
+                  + Parameters.seconds(read.startNanos - latest.endNanos)
                   + " s before the read began",
               "version " + read.version));
     }

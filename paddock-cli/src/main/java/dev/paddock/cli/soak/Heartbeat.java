@@ -13,12 +13,12 @@ import java.util.function.Consumer;
  */
 final class Heartbeat implements Runnable {
   /** A heartbeat may be this late before it counts as a stall. */
-  private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+  private static final long TOLERANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-  private final Consumer<Said> said;
+  private final Consumer<WorkerMessage> messages;
 
-  Heartbeat(Consumer<Said> said) {
-    this.said = said;
+  Heartbeat(Consumer<WorkerMessage> messages) {
+    this.messages = messages;
   }
 
   @Override
@@ -26,10 +26,10 @@ final class Heartbeat implements Runnable {
     long last = System.nanoTime();
     try {
       while (true) {
-        TimeUnit.MILLISECONDS.sleep(Terms.HEARTBEAT.toMillis());
+        TimeUnit.MILLISECONDS.sleep(Parameters.HEARTBEAT_INTERVAL.toMillis());
         long now = System.nanoTime();
-        if (now - last > Terms.HEARTBEAT.toNanos() + LATE_NANOS) {
-          said.accept(new Said.Stalled(last, now));
+        if (now - last > Parameters.HEARTBEAT_INTERVAL.toNanos() + TOLERANCE_NANOS) {
+          messages.accept(new WorkerMessage.Stalled(last, now));
         }
         last = now;
       }

@@ -20,53 +20,54 @@ import org.jspecify.annotations.Nullable;
 /** Records the workers' messages for one topology and runs the checks on them. Thread-safe. */
 final class History {
   /** Reads are checked after this delay, because a paused worker reports its events late. */
-  private static final long READ_LAG_NANOS = TimeUnit.SECONDS.toNanos(15);
+  private static final long READ_CHECK_DELAY_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** An invalidation that takes longer than this may have been resent after a reconnect. */
-  private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RESEND_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How long after a failed put the resulting invalidation may still remove the value. */
-  private static final long REMOVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long LATE_REMOVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Further violations are counted but not listed. */
   private static final int VIOLATIONS_MAX = 50;
 
-  private record Call(String worker, int key, long begun, long ended, long result) {}
+  private record Call(String worker, int key, long startNanos, long endNanos, long result) {}
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<Integer, List<LoadCheck.Load>> loads = new TreeMap<>();
-  private final Map<String, LoadCheck.Load> byNumber = new HashMap<>();
-  private final Map<String, LoadCheck.Load> latest = new HashMap<>();
+  private final Map<String, LoadCheck.Load> runningLoads = new HashMap<>();
+  private final Map<String, LoadCheck.Load> latestLoads = new HashMap<>();
   private final Map<Integer, List<LoadCheck.Reason>> invalidations = new HashMap<>();
-  private final Map<String, Integer> pending = new HashMap<>();
-  private final Map<Integer, List<FreshnessCheck.Invalidation>> acknowledged = new HashMap<>();
-  private final Map<String, List<Span>> stalls = new HashMap<>();
-  private final Map<String, List<Long>> unprotected = new HashMap<>();
+  private final Map<String, Integer> pendingInvalidations = new HashMap<>();
+  private final Map<Integer, List<FreshnessCheck.Invalidation>> ackedInvalidations =
+      new HashMap<>();
+  private final Map<String, List<Interval>> stalls = new HashMap<>();
+  private final Map<String, List<Long>> unleasedCauseTimes = new HashMap<>();
   private final Map<String, NavigableSet<Long>> outageServed = new HashMap<>();
-  private final List<Span> puts = new ArrayList<>();
-  private final List<Span> removals = new ArrayList<>();
-  private final List<Span> misses = new ArrayList<>();
-  private final Map<Integer, List<RegisterCheck.Update>> fenced = new TreeMap<>();
-  private final Map<Integer, List<RegisterCheck.Update>> unfenced = new TreeMap<>();
+  private final List<Interval> canaryPuts = new ArrayList<>();
+  private final List<Interval> canaryRemovals = new ArrayList<>();
+  private final List<Interval> canaryMisses = new ArrayList<>();
+  private final Map<Integer, List<RegisterCheck.Update>> fencedUpdates = new TreeMap<>();
+  private final Map<Integer, List<RegisterCheck.Update>> unfencedUpdates = new TreeMap<>();
   private final Map<String, Long> counts = new TreeMap<>();
   private final List<Violation> violations = new ArrayList<>();
   private List<Call> calls = new ArrayList<>();
-  private final Set<String> expectedInHealth = new TreeSet<>();
-  private final Set<String> happenedInHealth = new HashSet<>();
-  private @Nullable Span health;
-  private long endNanos = Long.MAX_VALUE;
+  private final Set<String> expectedInRecovery = new TreeSet<>();
+  private final Set<String> seenInRecovery = new HashSet<>();
+  private @Nullable Interval recoveryPeriod;
+  private long cutoffNanos = Long.MAX_VALUE;
 
   /** The periods in which servers may have lost acknowledged writes. The last may still be open. */
-  private final List<Span> forgetful = new ArrayList<>();
+  private final List<Interval> dataLossPeriods = new ArrayList<>();
 
   /** The periods of data loss or clock jumps, in which values and leases may end unexpectedly. */
-  private final List<Span> unsteady = new ArrayList<>();
+  private final List<Interval> unstablePeriods = new ArrayList<>();
 
   /** Ignores violations after the given time, when the processes were being shut down. */
-  void endAt(long nanos) {
+  void ignoreAfter(long nanos) {
     lock.lock();
     try {
-      endNanos = Math.min(endNanos, nanos);
+      cutoffNanos = Math.min(cutoffNanos, nanos);
     } finally {
       lock.unlock();
     }
@@ -82,22 +83,22 @@ final class History {
   }
 
   /** A period that has started and lasts until {@link #end} is called. */
-  final class Time {
+  final class OpenPeriod {
     private final long from;
-    private final List<List<Span>> lists;
+    private final List<List<Interval>> lists;
 
-    private Time(long from, List<List<Span>> lists) {
+    private OpenPeriod(long from, List<List<Interval>> lists) {
       this.from = from;
       this.lists = lists;
-      lists.forEach(list -> list.add(new Span(from, Long.MAX_VALUE)));
+      lists.forEach(list -> list.add(new Interval(from, Long.MAX_VALUE)));
     }
 
     void end(long to) {
       lock.lock();
       try {
-        for (List<Span> list : lists) {
-          list.remove(new Span(from, Long.MAX_VALUE));
-          list.add(new Span(from, to));
+        for (List<Interval> list : lists) {
+          list.remove(new Interval(from, Long.MAX_VALUE));
+          list.add(new Interval(from, to));
         }
       } finally {
         lock.unlock();
@@ -106,10 +107,10 @@ final class History {
   }
 
   /** Starts a period in which servers may lose acknowledged writes. */
-  Time forgetful(long from) {
+  OpenPeriod startDataLoss(long from) {
     lock.lock();
     try {
-      return new Time(from, List.of(forgetful, unsteady));
+      return new OpenPeriod(from, List.of(dataLossPeriods, unstablePeriods));
     } finally {
       lock.unlock();
     }
@@ -119,10 +120,10 @@ final class History {
    * Starts a period in which a server's clock is wrong, so values and leases expire at unexpected
    * times.
    */
-  Time unsteady(long from) {
+  OpenPeriod startClockJump(long from) {
     lock.lock();
     try {
-      return new Time(from, List.of(unsteady));
+      return new OpenPeriod(from, List.of(unstablePeriods));
     } finally {
       lock.unlock();
     }
@@ -132,48 +133,48 @@ final class History {
   boolean isLoading(String worker) {
     lock.lock();
     try {
-      return byNumber.entrySet().stream()
+      return runningLoads.entrySet().stream()
           .anyMatch(each -> each.getKey().startsWith(worker + "/") && each.getValue().leased);
     } finally {
       lock.unlock();
     }
   }
 
-  boolean isForgetful(long now) {
+  boolean mayLoseDataAt(long now) {
     lock.lock();
     try {
-      return Span.anyTouches(forgetful, now, now);
+      return Interval.anyOverlaps(dataLossPeriods, now, now);
     } finally {
       lock.unlock();
     }
   }
 
   /** Records the fault-free period at the end of the run, and the events that must occur in it. */
-  void recovering(Span span, Set<String> expected) {
+  void expectRecovery(Interval span, Set<String> expected) {
     lock.lock();
     try {
-      health = span;
-      expectedInHealth.addAll(expected);
+      recoveryPeriod = span;
+      expectedInRecovery.addAll(expected);
     } finally {
       lock.unlock();
     }
   }
 
-  static String storedValue(int slot) {
+  static String storedValueLabel(int slot) {
     return "value from the store in worker " + slot;
   }
 
-  static String update(boolean fenced, int register) {
+  static String updateLabel(boolean fenced, int register) {
     return "update of " + (fenced ? "fenced" : "unfenced") + " register " + register;
   }
 
-  private void happened(long at, String what) {
-    if (health != null && health.touches(at, at)) {
-      happenedInHealth.add(what);
+  private void recordRecoveryEvent(long atNanos, String what) {
+    if (recoveryPeriod != null && recoveryPeriod.overlaps(atNanos, atNanos)) {
+      seenInRecovery.add(what);
     }
   }
 
-  void violation(Violation violation) {
+  void addViolation(Violation violation) {
     lock.lock();
     try {
       add(violation);
@@ -183,7 +184,7 @@ final class History {
   }
 
   private void add(Violation violation) {
-    if (violation.at() < endNanos) {
+    if (violation.atNanos() < cutoffNanos) {
       counts.merge("violations", 1L, Long::sum);
       if (violations.size() < VIOLATIONS_MAX) {
         violations.add(violation);
@@ -192,141 +193,148 @@ final class History {
   }
 
   /** Records a worker's message. A replacement worker must have a new name. */
-  void take(String worker, Said said) {
+  void record(String worker, WorkerMessage message) {
     lock.lock();
     try {
-      note(worker, said);
+      dispatch(worker, message);
     } finally {
       lock.unlock();
     }
   }
 
-  private void note(String worker, Said said) {
-    if (said instanceof Said.Reads reads) {
-      noteReads(worker, reads.rows());
-    } else if (said instanceof Said.LoadBegan began) {
-      LoadCheck.Load load = new LoadCheck.Load(worker, began.key(), began.at(), began.leased());
+  private void dispatch(String worker, WorkerMessage message) {
+    if (message instanceof WorkerMessage.Reads reads) {
+      recordReads(worker, reads.rows());
+    } else if (message instanceof WorkerMessage.LoadBegan began) {
+      LoadCheck.Load load =
+          new LoadCheck.Load(worker, began.key(), began.atNanos(), began.leased());
       loads.computeIfAbsent(began.key(), key -> new ArrayList<>()).add(load);
-      byNumber.put(worker + "/" + began.load(), load);
-      latest.put(worker + "/" + began.key(), load);
+      runningLoads.put(worker + "/" + began.load(), load);
+      latestLoads.put(worker + "/" + began.key(), load);
       counts.merge("loads", 1L, Long::sum);
-    } else if (said instanceof Said.LoadEnded ended) {
-      LoadCheck.Load load = byNumber.remove(worker + "/" + ended.load());
+    } else if (message instanceof WorkerMessage.LoadEnded ended) {
+      LoadCheck.Load load = runningLoads.remove(worker + "/" + ended.load());
       if (load != null) {
-        load.ended = ended.at();
+        load.endNanos = ended.atNanos();
         load.failed = ended.failed();
       }
-    } else if (said instanceof Said.FillEnded fill) {
-      LoadCheck.Load load = latest.get(worker + "/" + fill.key());
+    } else if (message instanceof WorkerMessage.FillEnded fill) {
+      LoadCheck.Load load = latestLoads.get(worker + "/" + fill.key());
       if (load != null) {
-        load.fill = fill.outcome();
-        load.fillAt = fill.at();
+        load.fillOutcome = fill.outcome();
+        load.fillAt = fill.atNanos();
       }
-    } else if (said instanceof Said.LeaseLost lost) {
-      LoadCheck.Load load = latest.get(worker + "/" + lost.key());
+    } else if (message instanceof WorkerMessage.LeaseLost lost) {
+      LoadCheck.Load load = latestLoads.get(worker + "/" + lost.key());
       if (load != null) {
-        load.lostAt = lost.at();
+        load.lostAt = lost.atNanos();
       }
       // If the worker was paused between the grant and the start of the load, the lost lease
       // explains an unleased load.
-      unprotected.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.at());
+      unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.atNanos());
       counts.merge("leasesLost", 1L, Long::sum);
-    } else if (said instanceof Said.Invalidating begins) {
+    } else if (message instanceof WorkerMessage.Invalidating begins) {
       List<LoadCheck.Reason> all =
           invalidations.computeIfAbsent(begins.key(), key -> new ArrayList<>());
-      pending.put(worker, all.size());
-      all.add(new LoadCheck.Reason("invalidated", begins.at(), Long.MAX_VALUE));
-    } else if (said instanceof Said.Invalidated invalidated) {
-      noteInvalidated(worker, invalidated);
-    } else if (said instanceof Said.Stalled stall) {
+      pendingInvalidations.put(worker, all.size());
+      all.add(new LoadCheck.Reason("invalidated", begins.atNanos(), Long.MAX_VALUE));
+    } else if (message instanceof WorkerMessage.Invalidated invalidated) {
+      recordInvalidation(worker, invalidated);
+    } else if (message instanceof WorkerMessage.Stalled stall) {
       stalls
           .computeIfAbsent(worker, name -> new ArrayList<>())
-          .add(new Span(stall.from(), stall.to()));
-    } else if (said instanceof Said.Unprotected cause) {
-      unprotected.computeIfAbsent(worker, name -> new ArrayList<>()).add(cause.at());
-    } else if (said instanceof Said.OutageServed served) {
+          .add(new Interval(stall.from(), stall.to()));
+    } else if (message instanceof WorkerMessage.Unprotected cause) {
+      unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(cause.atNanos());
+    } else if (message instanceof WorkerMessage.OutageServed served) {
       outageServed
           .computeIfAbsent(worker + "/" + served.key(), key -> new TreeSet<>())
-          .add(served.at());
-    } else if (said instanceof Said.AnchorPut put) {
+          .add(served.atNanos());
+    } else if (message instanceof WorkerMessage.CanaryPut put) {
       if (put.acknowledged()) {
-        puts.add(new Span(put.begun(), put.ended()));
+        canaryPuts.add(new Interval(put.startNanos(), put.endNanos()));
       } else {
-        removals.add(new Span(put.begun(), put.ended() + REMOVAL_NANOS));
+        canaryRemovals.add(new Interval(put.startNanos(), put.endNanos() + LATE_REMOVAL_NANOS));
       }
-    } else if (said instanceof Said.AnchorMissed miss) {
-      misses.add(new Span(miss.begun(), miss.ended()));
-    } else if (said instanceof Said.Wrote wrote) {
-      noteWrite(wrote);
-    } else if (said instanceof Said.Done done) {
+    } else if (message instanceof WorkerMessage.CanaryMissed miss) {
+      canaryMisses.add(new Interval(miss.startNanos(), miss.endNanos()));
+    } else if (message instanceof WorkerMessage.RegisterUpdate wrote) {
+      recordWrite(wrote);
+    } else if (message instanceof WorkerMessage.Done done) {
       done.counts().forEach((what, n) -> counts.merge(what, n, Long::sum));
     } else {
-      noteOdd(worker, said);
+      recordError(worker, message);
     }
   }
 
-  private void noteReads(String worker, long[] rows) {
-    for (int i = 0; i + Said.Reads.WIDTH <= rows.length; i += Said.Reads.WIDTH) {
+  private void recordReads(String worker, long[] rows) {
+    for (int i = 0;
+        i + WorkerMessage.Reads.ROW_WIDTH <= rows.length;
+        i += WorkerMessage.Reads.ROW_WIDTH) {
       calls.add(new Call(worker, (int) rows[i], rows[i + 1], rows[i + 2], rows[i + 3]));
       counts.merge("calls", 1L, Long::sum);
     }
   }
 
-  private void noteInvalidated(String worker, Said.Invalidated said) {
+  private void recordInvalidation(String worker, WorkerMessage.Invalidated message) {
     counts.merge("invalidations", 1L, Long::sum);
     List<LoadCheck.Reason> reasons =
-        invalidations.computeIfAbsent(said.key(), key -> new ArrayList<>());
-    if (!said.acknowledged() || said.ended() - said.begun() > AGAIN_NANOS) {
+        invalidations.computeIfAbsent(message.key(), key -> new ArrayList<>());
+    if (!message.acknowledged()
+        || message.endNanos() - message.startNanos() > RESEND_THRESHOLD_NANOS) {
       // A command that is in flight when its connection breaks is resent, so it may run twice.
       reasons.add(
           new LoadCheck.Reason(
               "invalidated again",
-              said.begun(),
-              said.acknowledged() ? said.ended() : Long.MAX_VALUE));
+              message.startNanos(),
+              message.acknowledged() ? message.endNanos() : Long.MAX_VALUE));
     }
-    if (!said.acknowledged()) {
+    if (!message.acknowledged()) {
       // The invalidation may still arrive, so it can justify a load at any later time.
       counts.merge("invalidationsUnacknowledged", 1L, Long::sum);
       return;
     }
-    Integer index = pending.remove(worker);
+    Integer index = pendingInvalidations.remove(worker);
     if (index != null) {
-      reasons.set(index, new LoadCheck.Reason("invalidated", said.begun(), said.ended()));
+      reasons.set(
+          index, new LoadCheck.Reason("invalidated", message.startNanos(), message.endNanos()));
     }
-    acknowledged
-        .computeIfAbsent(said.key(), key -> new ArrayList<>())
-        .add(new FreshnessCheck.Invalidation(said.version(), said.begun(), said.ended()));
+    ackedInvalidations
+        .computeIfAbsent(message.key(), key -> new ArrayList<>())
+        .add(
+            new FreshnessCheck.Invalidation(
+                message.version(), message.startNanos(), message.endNanos()));
   }
 
-  private void noteWrite(Said.Wrote wrote) {
+  private void recordWrite(WorkerMessage.RegisterUpdate wrote) {
     String twin = wrote.fenced() ? "fenced" : "unfenced";
     counts.merge(twin + "." + wrote.outcome(), 1L, Long::sum);
-    if (wrote.outcome() == Said.Write.ACKNOWLEDGED) {
-      (wrote.fenced() ? fenced : unfenced)
+    if (wrote.outcome() == WorkerMessage.WriteOutcome.ACKNOWLEDGED) {
+      (wrote.fenced() ? fencedUpdates : unfencedUpdates)
           .computeIfAbsent(wrote.register(), key -> new ArrayList<>())
-          .add(new RegisterCheck.Update(wrote.token(), wrote.to(), wrote.at()));
+          .add(new RegisterCheck.Update(wrote.token(), wrote.value(), wrote.atNanos()));
     }
   }
 
-  private void noteOdd(String worker, Said said) {
-    if (said instanceof Said.OddError odd) {
+  private void recordError(String worker, WorkerMessage message) {
+    if (message instanceof WorkerMessage.UnexpectedResult odd) {
       add(
           new Violation(
               "errors",
               "a call of worker " + worker + " for key " + odd.key() + " had an unexpected result",
-              odd.begun(),
+              odd.startNanos(),
               "a value, a load failure or a timeout",
               odd.error(),
-              ofKey(odd.key(), odd.begun())));
-    } else if (said instanceof Said.Unreadable unreadable) {
+              keyEvents(odd.key(), odd.startNanos())));
+    } else if (message instanceof WorkerMessage.Unreadable unreadable) {
       add(
           new Violation(
               "errors",
               "worker " + worker + " found an unreadable value",
-              unreadable.at(),
+              unreadable.atNanos(),
               "a value that Paddock stored",
-              unreadable.why()));
-    } else if (said instanceof Said.Trouble trouble) {
+              unreadable.reason()));
+    } else if (message instanceof WorkerMessage.Failed trouble) {
       add(
           new Violation(
               "errors",
@@ -338,104 +346,111 @@ final class History {
   }
 
   /** Checks the reads that are old enough for all related messages to have arrived. */
-  void judgeReads() {
-    judgeReads(System.nanoTime() - READ_LAG_NANOS);
+  void checkReads() {
+    checkReads(System.nanoTime() - READ_CHECK_DELAY_NANOS);
   }
 
-  private void judgeReads(long until) {
+  private void checkReads(long until) {
     lock.lock();
     try {
       List<Call> left = new ArrayList<>();
       for (Call call : calls) {
-        if (call.ended >= until) {
+        if (call.endNanos >= until) {
           left.add(call);
-        } else if (call.ended < endNanos) {
-          judge(call);
+        } else if (call.endNanos < cutoffNanos) {
+          check(call);
         }
       }
       calls = left;
       // Only the latest invalidations matter for future reads.
-      acknowledged.values().forEach(all -> forget(all, until));
+      ackedInvalidations.values().forEach(all -> pruneInvalidations(all, until));
     } finally {
       lock.unlock();
     }
   }
 
-  private static void forget(List<FreshnessCheck.Invalidation> all, long until) {
+  private static void pruneInvalidations(List<FreshnessCheck.Invalidation> all, long until) {
     long newest =
         all.stream()
-            .filter(each -> each.ended() < until - READ_LAG_NANOS)
+            .filter(each -> each.endNanos() < until - READ_CHECK_DELAY_NANOS)
             .mapToLong(FreshnessCheck.Invalidation::version)
             .max()
             .orElse(0);
-    all.removeIf(each -> each.version() < newest && each.ended() < until - READ_LAG_NANOS);
+    all.removeIf(
+        each -> each.version() < newest && each.endNanos() < until - READ_CHECK_DELAY_NANOS);
   }
 
-  private void judge(Call call) {
+  private void check(Call call) {
     Violation wait =
-        WaitCheck.judge(
+        WaitCheck.check(
             call.worker,
             call.key,
-            call.begun,
-            call.ended,
+            call.startNanos,
+            call.endNanos,
             stalls.getOrDefault(call.worker, List.of()));
     if (wait != null) {
-      add(wait.with(ofKey(call.key, wait.at())));
+      add(wait.withEvents(keyEvents(call.key, wait.atNanos())));
     }
-    if (call.result > 0 && (!Said.Reads.isLeased(call.result) || isServedInOutage(call))) {
+    if (call.result > 0 && (!WorkerMessage.Reads.isLeased(call.result) || isServedInOutage(call))) {
       // During an outage, callers share local loads, whose freshness is not guaranteed.
       counts.merge("callsNotJudged", 1L, Long::sum);
     } else if (call.result > 0) {
-      happened(
-          call.ended,
-          storedValue(Integer.parseInt(call.worker.substring(0, call.worker.indexOf('.')))));
-      FreshnessCheck.judge(
+      recordRecoveryEvent(
+          call.endNanos,
+          storedValueLabel(Integer.parseInt(call.worker.substring(0, call.worker.indexOf('.')))));
+      FreshnessCheck.check(
               new FreshnessCheck.Read(
-                  call.worker, call.key, call.begun, call.ended, Said.Reads.version(call.result)),
-              acknowledged.getOrDefault(call.key, List.of()),
-              forgetful)
-          .forEach(found -> add(found.with(ofKey(call.key, found.at()))));
+                  call.worker,
+                  call.key,
+                  call.startNanos,
+                  call.endNanos,
+                  WorkerMessage.Reads.version(call.result)),
+              ackedInvalidations.getOrDefault(call.key, List.of()),
+              dataLossPeriods)
+          .forEach(found -> add(found.withEvents(keyEvents(call.key, found.atNanos()))));
     }
   }
 
   private boolean isServedInOutage(Call call) {
     NavigableSet<Long> served = outageServed.get(call.worker + "/" + call.key);
-    Long first = served == null ? null : served.ceiling(call.begun);
-    return first != null && first <= call.ended;
+    Long first = served == null ? null : served.ceiling(call.startNanos);
+    return first != null && first <= call.endNanos;
   }
 
   /** Runs the remaining checks after the workers have finished. */
-  Findings judge(LastValues lastValues) {
-    judgeReads(Long.MAX_VALUE);
+  Findings check(FinalValues lastValues) {
+    checkReads(Long.MAX_VALUE);
     lock.lock();
     try {
       for (List<LoadCheck.Load> ofKey : loads.values()) {
         LoadCheck.Outcome outcome =
-            LoadCheck.judge(
+            LoadCheck.check(
                 ofKey,
                 invalidations.getOrDefault(ofKey.get(0).key, List.of()),
-                unsteady,
-                this::toldNear);
-        counts.merge("loadsJudged", (long) outcome.judged(), Long::sum);
+                unstablePeriods,
+                this::hasCauseBetween);
+        counts.merge("loadsJudged", (long) outcome.checked(), Long::sum);
         counts.merge("loadsUnleased", (long) outcome.unleased(), Long::sum);
-        counts.merge("loadsPassedOver", (long) outcome.passedOver(), Long::sum);
-        outcome.violations().forEach(found -> add(found.with(ofKey(ofKey.get(0).key, found.at()))));
+        counts.merge("loadsPassedOver", (long) outcome.skipped(), Long::sum);
+        outcome
+            .violations()
+            .forEach(found -> add(found.withEvents(keyEvents(ofKey.get(0).key, found.atNanos()))));
       }
-      List<Span> without = new ArrayList<>(forgetful);
-      without.addAll(removals);
-      AnchorCheck.judge(puts, misses, without)
-          .forEach(found -> add(found.with(ofAnchor(found.at()))));
-      judgeRecovery();
+      List<Interval> without = new ArrayList<>(dataLossPeriods);
+      without.addAll(canaryRemovals);
+      CanaryCheck.check(canaryPuts, canaryMisses, without)
+          .forEach(found -> add(found.withEvents(canaryEvents(found.atNanos()))));
+      checkRecovery();
       long lostFenced = 0;
       long lostUnfenced = 0;
-      for (int register = 0; register < Terms.REGISTERS; register++) {
-        List<RegisterCheck.Update> kept = fenced.getOrDefault(register, List.of());
-        lostFenced += RegisterCheck.lost(kept, lastValues.fenced(register));
-        RegisterCheck.judge(register, kept, lastValues.fenced(register))
-            .forEach(found -> add(found.with(ofRegister(kept, found.at()))));
+      for (int register = 0; register < Parameters.REGISTERS; register++) {
+        List<RegisterCheck.Update> kept = fencedUpdates.getOrDefault(register, List.of());
+        lostFenced += RegisterCheck.countLost(kept, lastValues.fenced(register));
+        RegisterCheck.check(register, kept, lastValues.fenced(register))
+            .forEach(found -> add(found.withEvents(registerEvents(kept, found.atNanos()))));
         lostUnfenced +=
-            RegisterCheck.lost(
-                unfenced.getOrDefault(register, List.of()), lastValues.unfenced(register));
+            RegisterCheck.countLost(
+                unfencedUpdates.getOrDefault(register, List.of()), lastValues.unfenced(register));
       }
       counts.put("fenced.lost", lostFenced);
       counts.put("unfenced.lost", lostUnfenced);
@@ -449,15 +464,16 @@ final class History {
    * Lists a key's events around the given time. Reads that were checked earlier are no longer
    * available.
    */
-  private List<String> ofKey(int key, long at) {
-    Recent recent = new Recent(at);
+  private List<String> keyEvents(int key, long atNanos) {
+    EventExcerpt recent = new EventExcerpt(atNanos);
     for (LoadCheck.Load load : loads.getOrDefault(key, List.of())) {
       String whose = "load of worker " + load.worker;
       recent.add(
-          load.begun, whose + " begins " + (load.leased ? "under a lease" : "without a lease"));
+          load.startNanos,
+          whose + " begins " + (load.leased ? "under a lease" : "without a lease"));
       recent.add(load.lostAt, whose + ": its lease is lost");
-      recent.add(load.ended, whose + (load.failed ? " fails" : " ends"));
-      recent.add(load.fillAt, whose + ": its fill outcome is " + load.fill);
+      recent.add(load.endNanos, whose + (load.failed ? " fails" : " ends"));
+      recent.add(load.fillAt, whose + ": its fill outcome is " + load.fillOutcome);
     }
     for (LoadCheck.Reason reason : invalidations.getOrDefault(key, List.of())) {
       if (reason.what().equals("invalidated")) {
@@ -468,59 +484,61 @@ final class History {
     for (Call call : calls) {
       if (call.key == key && call.result > 0) {
         recent.add(
-            call.begun,
+            call.startNanos,
             "read by worker "
                 + call.worker
                 + " begins; version "
-                + Said.Reads.version(call.result)
+                + WorkerMessage.Reads.version(call.result)
                 + " after "
-                + TimeUnit.NANOSECONDS.toMillis(call.ended - call.begun)
+                + TimeUnit.NANOSECONDS.toMillis(call.endNanos - call.startNanos)
                 + " ms");
       }
     }
     return recent.lines();
   }
 
-  private List<String> ofAnchor(long at) {
-    Recent recent = new Recent(at);
-    for (Span put : puts) {
+  private List<String> canaryEvents(long atNanos) {
+    EventExcerpt recent = new EventExcerpt(atNanos);
+    for (Interval put : canaryPuts) {
       recent.add(put.to(), "a put is acknowledged");
     }
-    for (Span removal : removals) {
+    for (Interval removal : canaryRemovals) {
       recent.add(removal.from(), "a put begins that will fail, and may remove the value");
     }
-    for (Span miss : misses) {
+    for (Interval miss : canaryMisses) {
       recent.add(miss.from(), "a lookup begins that finds nothing");
     }
     return recent.lines();
   }
 
-  private static List<String> ofRegister(List<RegisterCheck.Update> updates, long at) {
-    Recent recent = new Recent(at);
+  private static List<String> registerEvents(List<RegisterCheck.Update> updates, long atNanos) {
+    EventExcerpt recent = new EventExcerpt(atNanos);
     for (RegisterCheck.Update update : updates) {
-      recent.add(update.at(), "token " + update.token() + " writes " + update.to());
+      recent.add(update.atNanos(), "token " + update.token() + " writes " + update.value());
     }
     return recent.lines();
   }
 
-  private void judgeRecovery() {
-    if (health == null) {
+  private void checkRecovery() {
+    if (recoveryPeriod == null) {
       return;
     }
-    fenced.forEach(
-        (register, all) -> all.forEach(each -> happened(each.at(), update(true, register))));
-    unfenced.forEach(
-        (register, all) -> all.forEach(each -> happened(each.at(), update(false, register))));
-    RecoveryCheck.judge(health, expectedInHealth, happenedInHealth).forEach(this::add);
+    fencedUpdates.forEach(
+        (register, all) ->
+            all.forEach(each -> recordRecoveryEvent(each.atNanos(), updateLabel(true, register))));
+    unfencedUpdates.forEach(
+        (register, all) ->
+            all.forEach(each -> recordRecoveryEvent(each.atNanos(), updateLabel(false, register))));
+    RecoveryCheck.check(recoveryPeriod, expectedInRecovery, seenInRecovery).forEach(this::add);
   }
 
-  private boolean toldNear(String worker, long from, long to) {
-    return unprotected.getOrDefault(worker, List.of()).stream()
+  private boolean hasCauseBetween(String worker, long from, long to) {
+    return unleasedCauseTimes.getOrDefault(worker, List.of()).stream()
         .anyMatch(at -> from <= at && at <= to);
   }
 
   /** The final register values, or {@link RegisterCheck#UNKNOWN} where they could not be read. */
-  interface LastValues {
+  interface FinalValues {
     long fenced(int register);
 
     long unfenced(int register);

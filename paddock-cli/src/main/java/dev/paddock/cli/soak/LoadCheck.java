@@ -20,44 +20,44 @@ final class LoadCheck {
    * How early a value may appear to expire. A process's estimate of the server's clock can be off
    * by one round trip, which the command timeout bounds.
    */
-  static final long EARLY_NANOS = Terms.COMMAND_TIMEOUT.toNanos();
+  static final long EXPIRY_TOLERANCE_NANOS = Parameters.COMMAND_TIMEOUT.toNanos();
 
   /**
    * The cause of an unleased load must be reported within this time before or after the load
    * starts.
    */
-  private static final long CAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long CAUSE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long NEVER = Long.MAX_VALUE;
 
   static final class Load {
     final String worker;
     final int key;
-    final long begun;
+    final long startNanos;
     final boolean leased;
 
     /** When the load ended, or {@link #NEVER} if its worker was killed first. */
-    long ended = NEVER;
+    long endNanos = NEVER;
 
     boolean failed;
 
     /** The outcome of storing the value, or null if none was reported. */
-    @Nullable String fill;
+    @Nullable String fillOutcome;
 
     long fillAt = NEVER;
 
     /** When the lease was reported lost, or {@link #NEVER}. */
     long lostAt = NEVER;
 
-    Load(String worker, int key, long begun, boolean leased) {
+    Load(String worker, int key, long startNanos, boolean leased) {
       this.worker = worker;
       this.key = key;
-      this.begun = begun;
+      this.startNanos = startNanos;
       this.leased = leased;
     }
 
     boolean isStored() {
-      return fill != null && fill.startsWith("STORED");
+      return fillOutcome != null && fillOutcome.startsWith("STORED");
     }
   }
 
@@ -67,11 +67,11 @@ final class LoadCheck {
   /**
    * The result of checking one key.
    *
-   * @param judged the number of leased loads that were checked
+   * @param checked the number of leased loads that were checked
    * @param unleased the number of loads without an exclusive lease
-   * @param passedOver the number of loads exempted because of data loss or a clock jump
+   * @param skipped the number of loads exempted because of data loss or a clock jump
    */
-  record Outcome(int judged, int unleased, int passedOver, List<Violation> violations) {}
+  record Outcome(int checked, int unleased, int skipped, List<Violation> violations) {}
 
   private LoadCheck() {}
 
@@ -80,82 +80,88 @@ final class LoadCheck {
     List<Reason> reasons = new ArrayList<>();
     for (Load load : loads) {
       if (load.lostAt != NEVER) {
-        reasons.add(new Reason("lease lost", load.begun, load.lostAt));
+        reasons.add(new Reason("lease lost", load.startNanos, load.lostAt));
       }
-      if (load.ended == NEVER) {
-        reasons.add(new Reason("worker killed", load.begun, NEVER));
+      if (load.endNanos == NEVER) {
+        reasons.add(new Reason("worker killed", load.startNanos, NEVER));
       } else if (load.isStored()) {
-        long fresh = Terms.TIME_TO_LIVE.toNanos();
-        reasons.add(new Reason("expired", load.ended + fresh - EARLY_NANOS, load.fillAt + fresh));
-      } else if (load.leased && !"SUPERSEDED".equals(load.fill)) {
-        reasons.add(new Reason(load.failed ? "failed" : "not stored", load.begun, load.fillAt));
+        long fresh = Parameters.TIME_TO_LIVE.toNanos();
+        reasons.add(
+            new Reason(
+                "expired", load.endNanos + fresh - EXPIRY_TOLERANCE_NANOS, load.fillAt + fresh));
+      } else if (load.leased && !"SUPERSEDED".equals(load.fillOutcome)) {
+        reasons.add(
+            new Reason(load.failed ? "failed" : "not stored", load.startNanos, load.fillAt));
       }
     }
     return reasons;
   }
 
   /** Checks the loads of one key. */
-  static Outcome judge(
-      List<Load> loads, List<Reason> invalidations, List<Span> forgetful, Causes causes) {
+  static Outcome check(
+      List<Load> loads, List<Reason> invalidations, List<Interval> dataLossPeriods, Causes causes) {
     List<Load> ordered = new ArrayList<>(loads);
-    ordered.sort(Comparator.comparingLong(load -> load.begun));
+    ordered.sort(Comparator.comparingLong(load -> load.startNanos));
     List<Reason> unused = reasons(ordered);
     unused.addAll(invalidations);
     unused.sort(Comparator.comparingLong(Reason::to));
     List<Violation> violations = new ArrayList<>();
-    int judged = 0;
+    int checked = 0;
     int unleased = 0;
-    int passedOver = 0;
+    int skipped = 0;
     Load before = null;
     for (Load load : ordered) {
       if (!load.leased) {
         unleased++;
-        if (!causes.near(load.worker, load.begun - CAUSE_NANOS, load.begun + CAUSE_NANOS)) {
-          violations.add(unprotected(load));
+        if (!causes.existsBetween(
+            load.worker,
+            load.startNanos - CAUSE_WINDOW_NANOS,
+            load.startNanos + CAUSE_WINDOW_NANOS)) {
+          violations.add(unleasedViolation(load));
         }
         continue;
       }
       Load previous = before;
       before = load;
       if (previous == null) {
-        judged++;
+        checked++;
         continue;
       }
-      if (Span.anyTouches(forgetful, previous.begun, load.begun)) {
-        passedOver++;
+      if (Interval.anyOverlaps(dataLossPeriods, previous.startNanos, load.startNanos)) {
+        skipped++;
         continue;
       }
-      judged++;
+      checked++;
       Reason reason =
           unused.stream()
-              .filter(each -> each.from <= load.begun && each.to >= previous.begun)
+              .filter(each -> each.from <= load.startNanos && each.to >= previous.startNanos)
               .findFirst()
               .orElse(null);
       if (reason == null) {
-        violations.add(withoutReason(previous, load));
+        violations.add(needlessLoadViolation(previous, load));
       } else {
         unused.remove(reason);
       }
     }
-    return new Outcome(judged, unleased, passedOver, violations);
+    return new Outcome(checked, unleased, skipped, violations);
   }
 
   /** Looks up whether a worker reported a cause for unleased loads during an interval. */
   @FunctionalInterface
   interface Causes {
-    boolean near(String worker, long from, long to);
+    boolean existsBetween(String worker, long from, long to);
   }
 
-  private static Violation unprotected(Load load) {
+  private static Violation unleasedViolation(Load load) {
     return new Violation(
         "loads",
         "key " + load.key + " was loaded without a lease by worker " + load.worker,
-        load.begun,
+        load.startNanos,
         "a degraded load, a store failure or an unstorable value, reported within 5 s",
         "none was reported");
   }
 
-  private static Violation withoutReason(Load previous, Load load) {
+  private static Violation needlessLoadViolation(Load previous, Load load) {
     return new Violation(
         "loads",
         "key "
@@ -164,16 +170,16 @@ final class LoadCheck {
             + load.worker
             + " without a reason since the load by worker "
             + previous.worker,
-        load.begun,
+        load.startNanos,
         "no load until the value expires or is invalidated, the lease is lost, or a load stores nothing",
         "a load "
-            + TimeUnit.NANOSECONDS.toMillis(load.begun - previous.begun)
+            + TimeUnit.NANOSECONDS.toMillis(load.startNanos - previous.startNanos)
             + " ms after the start of the previous one, which "
-            + (previous.ended == NEVER
+            + (previous.endNanos == NEVER
                 ? "never ended"
                 : "took "
-                    + TimeUnit.NANOSECONDS.toMillis(previous.ended - previous.begun)
+                    + TimeUnit.NANOSECONDS.toMillis(previous.endNanos - previous.startNanos)
                     + " ms and had the outcome "
-                    + previous.fill));
+                    + previous.fillOutcome));
   }
 }

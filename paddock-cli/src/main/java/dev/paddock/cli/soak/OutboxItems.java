@@ -22,17 +22,17 @@ import java.util.concurrent.CompletableFuture;
 /** The outbox soak's table of versioned items, and its two caches of them. */
 final class OutboxItems {
   /** Each round writes its own range of keys, so later writes cannot hide a stale value. */
-  static final int PER_ROUND = 2_000;
+  static final int KEYS_PER_ROUND = 2_000;
 
   /** Invalidated through the outbox. */
-  final Cache<Integer, String> guarded;
+  final Cache<Integer, String> outboxCache;
 
   /** Invalidated by a plain call after the same commits. */
-  final Cache<Integer, String> control;
+  final Cache<Integer, String> controlCache;
 
   OutboxItems(Paddock paddock) {
-    guarded = cache(paddock, "outbox");
-    control = cache(paddock, "control");
+    outboxCache = cache(paddock, "outbox");
+    controlCache = cache(paddock, "control");
   }
 
   private static Cache<Integer, String> cache(Paddock paddock, String name) {
@@ -74,7 +74,7 @@ final class OutboxItems {
   }
 
   /** Counts the cached values that are older than these versions. A failed read is an error. */
-  static int stale(Cache<Integer, String> cache, Map<Integer, Integer> versions) {
+  static int countStale(Cache<Integer, String> cache, Map<Integer, Integer> versions) {
     List<CompletableFuture<Boolean>> reads = new ArrayList<>();
     versions.forEach(
         (key, version) ->

@@ -36,7 +36,7 @@ final class OutboxSoak {
   private static final int ROUNDS = RedisFault.values().length;
   private static final int UPDATES_PER_ROUND = OutboxReport.MIN_UPDATES / ROUNDS + 1;
   private static final int LOST_UPDATES = 500;
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   private enum RedisFault {
     NONE("writer kill"),
@@ -60,7 +60,7 @@ final class OutboxSoak {
   private final Semaphore stalled = new Semaphore(0);
   private volatile boolean writerFailed;
   private int firstKey;
-  private int started;
+  private int startedCount;
 
   private OutboxSoak(
       long seed,
@@ -77,7 +77,7 @@ final class OutboxSoak {
 
   static OutboxReport run(long seed, PrintStream progress)
       throws IOException, SQLException, InterruptedException {
-    Connections.beQuiet();
+    Connections.silenceLettuce();
     Partitions.enableLoopback();
     progress.println("Starting PostgreSQL, Redis with two replicas, and three Sentinels.");
     Path folder = Files.createTempDirectory("paddock-soak-");
@@ -86,20 +86,20 @@ final class OutboxSoak {
     try (Database database = Database.startPostgres(folder);
         Connection connection = database.connect();
         SentinelGroup redis = SentinelGroup.start(DOWN_AFTER)) {
-      return new OutboxSoak(seed, progress, database, connection, redis).rounds();
+      return new OutboxSoak(seed, progress, database, connection, redis).runRounds();
     } finally {
       Soak.delete(folder);
     }
   }
 
-  private OutboxReport rounds() throws IOException, SQLException, InterruptedException {
-    OutboxItems.createTable(connection, (ROUNDS + 1) * OutboxItems.PER_ROUND);
+  private OutboxReport runRounds() throws IOException, SQLException, InterruptedException {
+    OutboxItems.createTable(connection, (ROUNDS + 1) * OutboxItems.KEYS_PER_ROUND);
     JdbcConnectionPool pool = OutboxWriter.pool(database.url());
     try {
       Outbox.createTable(pool);
       // A JVM's first connection can take seconds, which must not count as recovery time.
       try (Paddock paddock = connect(redis.primary())) {
-        OutboxItems.stale(new OutboxItems(paddock).guarded, versions());
+        OutboxItems.countStale(new OutboxItems(paddock).outboxCache, versions());
       }
       startWriter();
       List<OutboxReport.Round> rounds = new ArrayList<>();
@@ -123,11 +123,11 @@ final class OutboxSoak {
     awaitUpdates(UPDATES_PER_ROUND - LOST_UPDATES);
     RedisServerProcess primary = redis.primary();
     if (fault == RedisFault.RESTART) {
-      Console.command(primary, "SAVE");
+      AdminCommands.command(primary, "SAVE");
     } else if (fault == RedisFault.FAILOVER) {
       // A wrong password keeps the replicas from reconnecting, so they fall behind.
       setReplicaPassword(primary, "wrong");
-      Console.command(primary, "CLIENT", "KILL", "TYPE", "replica");
+      AdminCommands.command(primary, "CLIENT", "KILL", "TYPE", "replica");
     }
     awaitUpdates(updates(versions()) + LOST_UPDATES);
     killOldestWriter();
@@ -144,7 +144,8 @@ final class OutboxSoak {
   private void setReplicaPassword(RedisServerProcess primary, String password) {
     redis.servers().stream()
         .filter(server -> server.port() != primary.port())
-        .forEach(replica -> Console.command(replica, "CONFIG", "SET", "masterauth", password));
+        .forEach(
+            replica -> AdminCommands.command(replica, "CONFIG", "SET", "masterauth", password));
   }
 
   /** Counts stale values through a new client, so that no local state can hide what Redis holds. */
@@ -152,25 +153,25 @@ final class OutboxSoak {
       throws IOException, SQLException {
     long recovered = System.nanoTime();
     Map<Integer, Integer> versions = versions();
-    firstKey += OutboxItems.PER_ROUND;
+    firstKey += OutboxItems.KEYS_PER_ROUND;
     instruct(writers.get(0), false);
     try (Paddock paddock = connect(primary)) {
       OutboxItems items = new OutboxItems(paddock);
       Long cleanAfter = null;
-      while (cleanAfter == null && millisSince(recovered) < OutboxReport.LIMIT_MILLIS) {
-        int stale = OutboxItems.stale(items.guarded, versions);
+      while (cleanAfter == null && millisSince(recovered) < OutboxReport.RECOVERY_LIMIT_MILLIS) {
+        int stale = OutboxItems.countStale(items.outboxCache, versions);
         long elapsed = millisSince(recovered);
-        if (stale == 0 && elapsed <= OutboxReport.LIMIT_MILLIS) {
+        if (stale == 0 && elapsed <= OutboxReport.RECOVERY_LIMIT_MILLIS) {
           cleanAfter = elapsed;
         }
-        Field.pause(200);
+        Deployment.pause(200);
       }
-      Field.pause(OutboxReport.LIMIT_MILLIS - millisSince(recovered));
+      Deployment.pause(OutboxReport.RECOVERY_LIMIT_MILLIS - millisSince(recovered));
       return new OutboxReport.Round(
           fault.label,
           updates(versions),
-          OutboxItems.stale(items.guarded, versions),
-          OutboxItems.stale(items.control, versions),
+          OutboxItems.countStale(items.outboxCache, versions),
+          OutboxItems.countStale(items.controlCache, versions),
           cleanAfter);
     }
   }
@@ -182,15 +183,15 @@ final class OutboxSoak {
   private void awaitUpdates(long wanted) throws SQLException {
     long start = System.nanoTime();
     while (updates(versions()) < wanted) {
-      if (writerFailed || millisSince(start) > 1000 * PATIENCE_SECONDS) {
+      if (writerFailed || millisSince(start) > 1000 * TIMEOUT_SECONDS) {
         throw new SoakException("a writer has failed or is too slow");
       }
-      Field.pause(100);
+      Deployment.pause(100);
     }
   }
 
   private Map<Integer, Integer> versions() throws SQLException {
-    return OutboxItems.versions(connection, firstKey, OutboxItems.PER_ROUND);
+    return OutboxItems.versions(connection, firstKey, OutboxItems.KEYS_PER_ROUND);
   }
 
   private static long updates(Map<Integer, Integer> versions) {
@@ -224,18 +225,19 @@ final class OutboxSoak {
             ready.release();
           }
         };
-    started++;
-    ChildJvm writer = Subcommands.start("writer " + started, "soak-worker", listener, progress);
+    startedCount++;
+    ChildJvm writer =
+        Subcommands.start("writer " + startedCount, "soak-worker", listener, progress);
     writers.add(writer);
     instruct(writer, false);
-    if (!ready.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS) || writerFailed) {
+    if (!ready.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS) || writerFailed) {
       throw new SoakException("a writer did not start");
     }
   }
 
   private void killOldestWriter() throws IOException, InterruptedException {
     instruct(writers.get(0), true);
-    if (!stalled.tryAcquire(OutboxWriter.THREADS, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+    if (!stalled.tryAcquire(OutboxWriter.THREADS, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new SoakException("a writer did not reach its next commit");
     }
     writers.remove(0).kill();
@@ -248,6 +250,7 @@ final class OutboxSoak {
         .forEach(server -> pids.add(server.pid()));
     writer.say(
         Json.write(
-            new Told.Write(seed + started, redis.uri(), database.url(), firstKey, stall, pids)));
+            new Instruction.ConfigureWriter(
+                seed + startedCount, redis.uri(), database.url(), firstKey, stall, pids)));
   }
 }

@@ -5,7 +5,7 @@
 package dev.paddock.cli.soak;
 
 import dev.paddock.Paddock;
-import dev.paddock.cli.process.Instructions;
+import dev.paddock.cli.process.InstructionReader;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
 import java.io.PrintStream;
@@ -30,14 +30,14 @@ final class OutboxWriter {
   private final DataSource pool;
   private final Outbox outbox;
   private final OutboxItems items;
-  private volatile Told.Write order;
+  private volatile Instruction.ConfigureWriter instruction;
 
-  OutboxWriter(Told.Write order, PrintStream output) {
-    this.order = order;
+  OutboxWriter(Instruction.ConfigureWriter instruction, PrintStream output) {
+    this.instruction = instruction;
     this.output = output;
-    Connections.beQuiet();
-    pool = pool(order.databaseUrl());
-    Paddock paddock = Paddock.connect(order.redisUri());
+    Connections.silenceLettuce();
+    pool = pool(instruction.databaseUrl());
+    Paddock paddock = Paddock.connect(instruction.redisUri());
     items = new OutboxItems(paddock);
     outbox = Outbox.newBuilder("soak", pool, paddock).build();
   }
@@ -48,8 +48,8 @@ final class OutboxWriter {
     return JdbcConnectionPool.create(source);
   }
 
-  void run(Instructions<Told> input) throws InterruptedException {
-    SplittableRandom seeds = new SplittableRandom(order.seed());
+  void run(InstructionReader<Instruction> input) throws InterruptedException {
+    SplittableRandom seeds = new SplittableRandom(instruction.seed());
     for (int i = 0; i < THREADS; i++) {
       SplittableRandom random = seeds.split();
       Thread thread = new Thread(() -> work(random), "writer-" + i);
@@ -57,15 +57,15 @@ final class OutboxWriter {
       thread.start();
     }
     output.println(READY);
-    while (input.next() instanceof Told.Write next) {
-      order = next;
+    while (input.next() instanceof Instruction.ConfigureWriter next) {
+      instruction = next;
     }
   }
 
   private void work(SplittableRandom random) {
     try {
-      while (write(order.firstKey() + random.nextInt(OutboxItems.PER_ROUND))) {
-        Field.pause(PAUSE_MILLIS);
+      while (write(instruction.firstKey() + random.nextInt(OutboxItems.KEYS_PER_ROUND))) {
+        Deployment.pause(PAUSE_MILLIS);
       }
       output.println(STALLED);
     } catch (SQLException | RuntimeException e) {
@@ -79,25 +79,26 @@ final class OutboxWriter {
    * the coordinator kills this process.
    */
   private boolean write(int key) throws SQLException {
-    items.guarded.get(key, this::load);
-    items.control.get(key, this::load);
+    items.outboxCache.get(key, this::load);
+    items.controlCache.get(key, this::load);
     OutboxTransaction tx;
     try (Connection connection = pool.getConnection()) {
       connection.setAutoCommit(false);
       tx = outbox.on(connection);
       OutboxItems.update(connection, key);
-      tx.invalidate(items.guarded, key);
+      tx.invalidate(items.outboxCache, key);
       connection.commit();
     }
-    if (order.stall()) {
+    if (instruction.stall()) {
       return false;
     }
     // The control's cache replays a failed invalidation itself, as it does in any application.
-    CompletableFuture<?> control = items.control.invalidateAsync(key).handle((done, error) -> true);
+    CompletableFuture<?> control =
+        items.controlCache.invalidateAsync(key).handle((done, error) -> true);
     tx.afterCommit();
     control.join();
-    items.guarded.get(key, this::load);
-    items.control.get(key, this::load);
+    items.outboxCache.get(key, this::load);
+    items.controlCache.get(key, this::load);
     return true;
   }
 

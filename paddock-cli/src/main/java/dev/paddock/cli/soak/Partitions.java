@@ -19,9 +19,9 @@ import java.nio.file.attribute.PosixFilePermissions;
  */
 final class Partitions {
   /* The soak test runs in its own network namespace, so its firewall rules cannot affect the host or outlive the run. All processes share the loopback address. The rules therefore identify a destination by its port, and a sender by its group ID, which each server derives from its PID. The first matching packet marks its connection, which is then blocked in both directions. */
-  private static final long GROUP_MIN = 100_000;
+  private static final long BASE_GROUP_ID = 100_000;
   private static final int CLUSTER_BUS_OFFSET = 10_000;
-  private static final String TABLE = "inet soak";
+  private static final String NFT_TABLE = "inet soak";
 
   private final Path folder;
 
@@ -29,7 +29,7 @@ final class Partitions {
    * The connection mark of the current partition. Each needs a new one, because surviving
    * connections keep theirs.
    */
-  private int mark;
+  private int connectionMark;
 
   private Partitions(Path folder) {
     this.folder = folder;
@@ -48,10 +48,10 @@ final class Partitions {
           "requires a network namespace, which ./paddock soak creates when run as root with nft installed");
     }
     run("ip", "link", "set", "lo", "up");
-    run("setpriv", "--regid=" + GROUP_MIN, "--clear-groups", "true");
+    run("setpriv", "--regid=" + BASE_GROUP_ID, "--clear-groups", "true");
     Partitions partitions = new Partitions(folder);
     // Fail now instead of mid-run if the kernel lacks a required feature.
-    partitions.drop("meta skgid " + GROUP_MIN);
+    partitions.drop("meta skgid " + BASE_GROUP_ID);
     partitions.heal();
     return partitions;
   }
@@ -71,12 +71,12 @@ final class Partitions {
   /**
    * Returns a wrapper script that runs the server under its own group ID, for the firewall rules.
    */
-  Path program(Path server) throws IOException {
+  Path wrapperScript(Path server) throws IOException {
     Path script = folder.resolve("server-in-own-group");
     Files.writeString(
         script,
         "#!/bin/sh\nexec setpriv --regid=$(($$ + "
-            + GROUP_MIN
+            + BASE_GROUP_ID
             + ")) --clear-groups '"
             + server
             + "' \"$@\"\n");
@@ -84,46 +84,46 @@ final class Partitions {
   }
 
   /** Cuts a server off from servers and workers. */
-  void fromAll(RedisServerProcess server) throws InterruptedException {
+  void isolateFromAll(RedisServerProcess server) throws InterruptedException {
     drop(sentBy(server), "tcp dport " + ports(server));
   }
 
   /** Cuts a server off from other servers and Sentinels; workers still reach it. */
-  void fromServers(RedisServerProcess server) throws InterruptedException {
+  void isolateFromServers(RedisServerProcess server) throws InterruptedException {
     drop(
         sentBy(server) + " tcp sport != " + server.port(),
-        "meta skgid > " + GROUP_MIN + " tcp dport " + ports(server));
+        "meta skgid > " + BASE_GROUP_ID + " tcp dport " + ports(server));
   }
 
   void heal() throws InterruptedException {
-    run("nft", "delete table " + TABLE);
+    run("nft", "delete table " + NFT_TABLE);
   }
 
   private static String sentBy(RedisServerProcess server) {
-    return "meta skgid " + (GROUP_MIN + server.pid());
+    return "meta skgid " + (BASE_GROUP_ID + server.pid());
   }
 
   private static String ports(RedisServerProcess server) {
-    return Console.text(server, "INFO", "cluster").contains("cluster_enabled:1")
+    return AdminCommands.text(server, "INFO", "cluster").contains("cluster_enabled:1")
         ? "{" + server.port() + "," + (server.port() + CLUSTER_BUS_OFFSET) + "}"
         : Integer.toString(server.port());
   }
 
   private void drop(String... matches) throws InterruptedException {
-    mark++;
+    connectionMark++;
     StringBuilder rules = new StringBuilder();
     for (String match : matches) {
-      rules.append(match).append(" ct mark set ").append(mark).append("; ");
+      rules.append(match).append(" ct mark set ").append(connectionMark).append("; ");
     }
     // Drop on input, because dropping on output would return an error to the sender.
     run(
         "nft",
         "table "
-            + TABLE
+            + NFT_TABLE
             + " { chain sent { type filter hook output priority 0; "
             + rules
             + "}; chain arrived { type filter hook input priority 0; ct mark "
-            + mark
+            + connectionMark
             + " drop; }; }");
   }
 

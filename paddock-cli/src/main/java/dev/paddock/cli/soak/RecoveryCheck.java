@@ -13,7 +13,8 @@ final class RecoveryCheck {
   private RecoveryCheck() {}
 
   /** Returns a violation for each expected event that did not happen in the recovery period. */
-  static List<Violation> judge(Span health, Set<String> expected, Set<String> happened) {
+  static List<Violation> check(
+      Interval recoveryPeriod, Set<String> expected, Set<String> happened) {
     List<Violation> violations = new ArrayList<>();
     for (String what : expected) {
       if (!happened.contains(what)) {
@@ -21,8 +22,10 @@ final class RecoveryCheck {
             new Violation(
                 "recovery",
                 "no " + what + " after the last fault ended",
-                health.from(),
-                "one within " + Terms.seconds(health.to() - health.from()) + " s",
+                recoveryPeriod.from(),
+                "one within "
+                    + Parameters.seconds(recoveryPeriod.to() - recoveryPeriod.from())
+                    + " s",
                 "none"));
       }
     }

@@ -22,35 +22,35 @@ final class RegisterCheck {
    * An update that the database acknowledged.
    *
    * @param token the fencing token of the writer's lease
-   * @param to the value written
+   * @param value the value written
    */
-  record Update(long token, long to, long at) {}
+  record Update(long token, long value, long atNanos) {}
 
   private RegisterCheck() {}
 
   /** Counts the lost updates, given the register's final value or {@link #UNKNOWN}. */
-  static long lost(List<Update> updates, long last) {
+  static long countLost(List<Update> updates, long last) {
     Set<Long> reached = new HashSet<>();
-    updates.forEach(update -> reached.add(update.to));
+    updates.forEach(update -> reached.add(update.value));
     long kept = last == UNKNOWN ? reached.size() : Math.min(reached.size(), last);
     return updates.size() - kept;
   }
 
   /** Checks that a fenced register lost no updates and accepted tokens only in ascending order. */
-  static List<Violation> judge(int register, List<Update> updates, long last) {
+  static List<Violation> check(int register, List<Update> updates, long last) {
     List<Violation> violations = new ArrayList<>();
-    long lost = lost(updates, last);
+    long lost = countLost(updates, last);
     if (lost > 0) {
       violations.add(
           new Violation(
               "register",
               "fenced register " + register + " lost updates",
-              updates.get(updates.size() - 1).at,
+              updates.get(updates.size() - 1).atNanos,
               updates.size() + " acknowledged updates kept",
               lost + " of them lost"));
     }
     List<Update> byValue = new ArrayList<>(updates);
-    byValue.sort(Comparator.comparingLong(Update::to));
+    byValue.sort(Comparator.comparingLong(Update::value));
     for (int i = 1; i < byValue.size(); i++) {
       Update before = byValue.get(i - 1);
       Update after = byValue.get(i);
@@ -59,8 +59,8 @@ final class RegisterCheck {
             new Violation(
                 "register",
                 "fenced register " + register + " accepted a smaller token after a larger one",
-                after.at,
-                "a token of " + before.token + " or more at " + after.to,
+                after.atNanos,
+                "a token of " + before.token + " or more at " + after.value,
                 "token " + after.token));
       }
     }

@@ -20,7 +20,7 @@ record Report(
     long seed,
     String again,
     List<String> workloads,
-    List<Part> topologies,
+    List<TopologyResult> topologies,
     long violations,
     boolean bites,
     boolean interrupted,
@@ -35,7 +35,7 @@ record Report(
    * @param leftOut the faults that this machine cannot inject, each with the reason
    * @param violations the first violations found
    */
-  record Part(
+  record TopologyResult(
       String topology,
       String servers,
       double seconds,
@@ -44,10 +44,10 @@ record Report(
       Map<String, Integer> faults,
       Map<String, String> leftOut,
       Map<String, Long> stampede,
-      Map<String, Twin> register,
+      Map<String, UpdateCounts> register,
       String database,
       Map<String, Long> counts,
-      List<Found> violations,
+      List<ReportedViolation> violations,
       List<String> remarks) {}
 
   /**
@@ -57,10 +57,10 @@ record Report(
    * @param unknown updates during which the database failed
    * @param lost acknowledged updates that were overwritten by a writer that had not read them
    */
-  record Twin(long acknowledged, long rejected, long unknown, long lost) {}
+  record UpdateCounts(long acknowledged, long rejected, long unknown, long lost) {}
 
   /** A {@link Violation} in the report, timed from the start of its topology's run. */
-  record Found(
+  record ReportedViolation(
       String check,
       String what,
       double atSeconds,
@@ -74,17 +74,18 @@ record Report(
 
   String table() {
     List<String> lines = new ArrayList<>();
-    for (Part part : topologies) {
+    for (TopologyResult part : topologies) {
       lines.add("");
       lines.add(part.topology + ": " + part.servers);
-      row(lines, "duration", String.format(Locale.ROOT, "%.1f s", part.seconds));
-      row(lines, "workers", Integer.toString(part.workers));
-      row(lines, "operations", Long.toString(part.operations));
-      row(lines, "faults", text(part.faults));
-      part.leftOut.forEach((fault, why) -> row(lines, "left out", fault + " (" + why + ")"));
+      addRow(lines, "duration", String.format(Locale.ROOT, "%.1f s", part.seconds));
+      addRow(lines, "workers", Integer.toString(part.workers));
+      addRow(lines, "operations", Long.toString(part.operations));
+      addRow(lines, "faults", formatCounts(part.faults));
+      part.leftOut.forEach(
+          (fault, reason) -> addRow(lines, "left out", fault + " (" + reason + ")"));
       if (!part.stampede.isEmpty()) {
-        row(lines, "stampede", text(part.stampede));
-        row(
+        addRow(lines, "stampede", formatCounts(part.stampede));
+        addRow(
             lines,
             "",
             String.format(
@@ -94,28 +95,30 @@ record Report(
                 percent(part.stampede, "loadsUnleased", "loads")));
       }
       part.register.forEach(
-          (name, twin) ->
-              row(
+          (name, updates) ->
+              addRow(
                   lines,
                   name,
-                  twin.acknowledged
+                  updates.acknowledged
                       + " acknowledged, "
-                      + twin.rejected
+                      + updates.rejected
                       + " rejected, "
-                      + twin.unknown
+                      + updates.unknown
                       + " unknown, "
-                      + twin.lost
+                      + updates.lost
                       + " LOST"
-                      + (twin.acknowledged == 0
+                      + (updates.acknowledged == 0
                           ? ""
                           : String.format(
-                              Locale.ROOT, " (%.1f %%)", 100.0 * twin.lost / twin.acknowledged))));
+                              Locale.ROOT,
+                              " (%.1f %%)",
+                              100.0 * updates.lost / updates.acknowledged))));
       if (!part.database.isEmpty()) {
-        row(lines, "database", part.database);
+        addRow(lines, "database", part.database);
       }
-      part.remarks.forEach(remark -> row(lines, "remark", remark));
-      row(lines, "violations", String.valueOf(part.counts.getOrDefault("violations", 0L)));
-      for (Found found : part.violations) {
+      part.remarks.forEach(remark -> addRow(lines, "remark", remark));
+      addRow(lines, "violations", String.valueOf(part.counts.getOrDefault("violations", 0L)));
+      for (ReportedViolation found : part.violations) {
         lines.add(
             String.format(
                 Locale.ROOT,
@@ -134,7 +137,7 @@ record Report(
             + ": "
             + violations
             + " violations; "
-            + (register()
+            + (hasRegisterWorkload()
                 ? bites
                     ? "the unfenced registers lost updates, so the faults were effective"
                     : "the unfenced registers lost nothing: the faults had no effect"
@@ -145,7 +148,7 @@ record Report(
     return String.join("\n", lines) + "\n";
   }
 
-  private boolean register() {
+  private boolean hasRegisterWorkload() {
     return workloads.contains("register");
   }
 
@@ -153,11 +156,11 @@ record Report(
     return 100.0 * counts.getOrDefault(part, 0L) / Math.max(1, counts.getOrDefault(whole, 0L));
   }
 
-  private static void row(List<String> lines, String name, String text) {
+  private static void addRow(List<String> lines, String name, String text) {
     lines.add(String.format(Locale.ROOT, "  %-10s  %s", name, text));
   }
 
-  private static String text(Map<String, ? extends Number> counts) {
+  private static String formatCounts(Map<String, ? extends Number> counts) {
     List<String> words = new ArrayList<>();
     counts.forEach((what, n) -> words.add(what + " " + n));
     return String.join(", ", words);

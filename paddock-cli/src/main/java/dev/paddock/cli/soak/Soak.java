@@ -39,8 +39,8 @@ final class Soak implements AutoCloseable {
   private static final long INTERRUPT_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final int WORKERS = 3;
-  private static final long WATCH_MILLIS = 150;
-  private static final long DONE_SECONDS = 30;
+  private static final long POLL_MILLIS = 150;
+  private static final long STOP_TIMEOUT_SECONDS = 30;
 
   /** Enough time for a dead holder's lease to expire, for a few slow holders, and for retries. */
   private static final long RECOVERY_SECONDS = 10;
@@ -48,9 +48,9 @@ final class Soak implements AutoCloseable {
   /**
    * How long before an unplanned failover is detected the old primary may have been losing writes.
    */
-  private static final long BEFORE_CHANGE_NANOS = TimeUnit.SECONDS.toNanos(8);
+  private static final long FAILOVER_DETECTION_NANOS = TimeUnit.SECONDS.toNanos(8);
 
-  private static final long AFTERMATH_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private final Settings settings;
   private final PrintStream progress;
@@ -59,11 +59,11 @@ final class Soak implements AutoCloseable {
   private final @Nullable Partitions partitions;
 
   /** The faults that this machine cannot inject, each with the reason. */
-  private final Map<Fault, String> impossible = new EnumMap<>(Fault.class);
+  private final Map<Fault, String> unavailableFaults = new EnumMap<>(Fault.class);
 
   private final @Nullable Database database;
-  private volatile @Nullable History current;
-  private volatile @Nullable Crew crew;
+  private volatile @Nullable History currentHistory;
+  private volatile @Nullable WorkerPool workerPool;
   private volatile boolean interrupted;
 
   /**
@@ -113,7 +113,7 @@ final class Soak implements AutoCloseable {
     this.settings = settings;
     this.progress = progress;
     this.folder = Files.createTempDirectory("paddock-soak-");
-    Connections.beQuiet();
+    Connections.silenceLettuce();
     partitions = findPartitions();
     clocks = findClocks();
     if (settings.register()) {
@@ -130,8 +130,8 @@ final class Soak implements AutoCloseable {
     try {
       return Partitions.inOwnNetwork(folder);
     } catch (SoakException e) {
-      impossible.put(Fault.PARTITION, String.valueOf(e.getMessage()));
-      impossible.put(Fault.SPLIT_BRAIN, String.valueOf(e.getMessage()));
+      unavailableFaults.put(Fault.PARTITION, String.valueOf(e.getMessage()));
+      unavailableFaults.put(Fault.SPLIT_BRAIN, String.valueOf(e.getMessage()));
       return null;
     }
   }
@@ -142,7 +142,7 @@ final class Soak implements AutoCloseable {
       checkClocks(found);
       return found;
     } catch (IllegalStateException e) {
-      impossible.put(Fault.CLOCK_JUMP, String.valueOf(e.getMessage()));
+      unavailableFaults.put(Fault.CLOCK_JUMP, String.valueOf(e.getMessage()));
       return null;
     }
   }
@@ -151,18 +151,18 @@ final class Soak implements AutoCloseable {
    * Returns a server executable that supports clock jumps and partitions where possible, or null
    * for the default.
    */
-  private @Nullable Path program() throws IOException {
+  private @Nullable Path serverExecutable() throws IOException {
     Path server = clocks == null ? null : clocks.program(RedisServerProcess.installed());
     return partitions == null
         ? server
-        : partitions.program(server == null ? RedisServerProcess.bundled() : server);
+        : partitions.wrapperScript(server == null ? RedisServerProcess.bundled() : server);
   }
 
   private static void checkClocks(ServerClocks clocks) {
     try (RedisServerProcess server =
         RedisServerProcess.start(clocks.program(RedisServerProcess.installed()))) {
       clocks.set(server.port(), Duration.ofDays(1));
-      List<?> time = (List<?>) Console.command(server, "TIME");
+      List<?> time = (List<?>) AdminCommands.command(server, "TIME");
       long seconds =
           time == null
               ? 0
@@ -178,23 +178,23 @@ final class Soak implements AutoCloseable {
   /** Marks the run as interrupted, so that later violations are ignored. */
   void interrupt() {
     interrupted = true;
-    History history = current;
+    History history = currentHistory;
     if (history != null) {
-      history.endAt(System.nanoTime() - INTERRUPT_MARGIN_NANOS);
+      history.ignoreAfter(System.nanoTime() - INTERRUPT_MARGIN_NANOS);
     }
   }
 
   void destroyWorkers() {
-    Crew running = crew;
+    WorkerPool running = workerPool;
     if (running != null) {
       running.destroy();
     }
   }
 
   Report run() throws IOException, SQLException {
-    List<Report.Part> parts = new ArrayList<>();
+    List<Report.TopologyResult> parts = new ArrayList<>();
     for (Topology topology : settings.topologies()) {
-      boolean stampede = settings.stampede() && topology.caches();
+      boolean stampede = settings.stampede() && topology.supportsCaches();
       if (!interrupted && (stampede || settings.register())) {
         parts.add(run(topology, stampede));
       }
@@ -223,101 +223,102 @@ final class Soak implements AutoCloseable {
         passed);
   }
 
-  private Report.Part run(Topology topology, boolean stampede) throws IOException, SQLException {
+  private Report.TopologyResult run(Topology topology, boolean stampede)
+      throws IOException, SQLException {
     long nanos =
         (long) (settings.minutes() * TimeUnit.MINUTES.toNanos(1) / settings.topologies().size());
     SplittableRandom seeds = new SplittableRandom(settings.seed() + topology.option().hashCode());
     progress.println("Starting " + topology.description() + ".");
     History history = new History();
-    current = history;
+    currentHistory = history;
     Path source = folder.resolve("source-" + topology.option());
     long startNanos = System.nanoTime();
     long sourceLoads = 0;
-    Nemesis nemesis = null;
-    try (Field field = Field.start(topology, program())) {
-      Truth truth = stampede ? Truth.open(source) : null;
+    FaultInjector injector = null;
+    try (Deployment deployment = Deployment.start(topology, serverExecutable())) {
+      SourceOfTruth sourceOfTruth = stampede ? SourceOfTruth.open(source) : null;
       if (database != null) {
         try (Connection connection = database.connect()) {
-          Registers.reset(connection);
+          RegisterWorkload.reset(connection);
         }
       }
-      try (Crew workers =
-          new Crew(
+      try (WorkerPool workers =
+          new WorkerPool(
               history,
               progress,
               seeds.split(),
-              new Told.Hello(
+              new Instruction.Init(
                   0,
                   topology,
-                  field.uris(),
+                  deployment.uris(),
                   Map.of(),
                   stampede ? source.toString() : null,
                   database == null ? null : database.url(),
                   List.of()),
-              () -> pids(field))) {
-        crew = workers;
+              () -> pids(deployment))) {
+        workerPool = workers;
         progress.println("Starting " + WORKERS + " workers.");
-        Thread watch = new Thread(() -> watch(field, history), "paddock-soak-watch");
+        Thread watch = new Thread(() -> watchFailovers(deployment, history), "paddock-soak-watch");
         watch.setDaemon(true);
         try {
-          workers.start(WORKERS, field);
+          workers.start(WORKERS, deployment);
           startNanos = System.nanoTime();
-          nemesis =
-              new Nemesis(
+          injector =
+              new FaultInjector(
                   seeds.nextLong(),
-                  field,
+                  deployment,
                   workers,
                   history,
                   clocks,
                   partitions,
-                  leftOut(field),
+                  excludedFaults(deployment),
                   progress);
           watch.start();
-          nemesis.run(startNanos + nanos);
-          recover(history, workers, stampede);
-          workers.stopCalls(DONE_SECONDS);
+          injector.run(startNanos + nanos);
+          runRecoveryPeriod(history, workers, stampede);
+          workers.stopCalls(STOP_TIMEOUT_SECONDS);
         } catch (InterruptedException e) {
           interrupt();
         } catch (RuntimeException e) {
-          giveUp(history, e);
+          recordAbort(history, e);
         } finally {
           watch.interrupt();
         }
-        if (truth != null) {
-          sourceLoads = truth.loads();
+        if (sourceOfTruth != null) {
+          sourceLoads = sourceOfTruth.loadCount();
         }
       } finally {
-        crew = null;
+        workerPool = null;
       }
     }
-    return part(topology, stampede, history, nemesis, startNanos, sourceLoads);
+    return buildResult(topology, stampede, history, injector, startNanos, sourceLoads);
   }
 
   /** Runs without faults for a while, and records which operations must succeed in that time. */
-  private void recover(History history, Crew workers, boolean stampede)
+  private void runRecoveryPeriod(History history, WorkerPool workers, boolean stampede)
       throws InterruptedException {
     long healthyNanos = System.nanoTime();
     TimeUnit.SECONDS.sleep(RECOVERY_SECONDS);
     Set<String> expected = new HashSet<>();
     if (stampede) {
       for (int slot = 0; slot < workers.size(); slot++) {
-        expected.add(History.storedValue(slot));
+        expected.add(History.storedValueLabel(slot));
       }
     }
     if (database != null) {
-      for (int register = 0; register < Terms.REGISTERS; register++) {
-        expected.add(History.update(true, register));
-        expected.add(History.update(false, register));
+      for (int register = 0; register < Parameters.REGISTERS; register++) {
+        expected.add(History.updateLabel(true, register));
+        expected.add(History.updateLabel(false, register));
       }
     }
-    history.recovering(new Span(healthyNanos, System.nanoTime()), expected);
+    history.expectRecovery(new Interval(healthyNanos, System.nanoTime()), expected);
   }
 
-  private void giveUp(History history, RuntimeException e) {
+  private void recordAbort(History history, RuntimeException e) {
     if (interrupted) {
       return;
     }
-    history.violation(
+    history.addViolation(
         new Violation(
             "soak",
             "the soak test was aborted",
@@ -325,21 +326,21 @@ final class Soak implements AutoCloseable {
             "responsive servers and workers",
             e.toString() + (e.getCause() == null ? "" : ": " + e.getCause())));
     // The workers will now be closed mid-call, so ignore the resulting errors.
-    history.endAt(System.nanoTime());
+    history.ignoreAfter(System.nanoTime());
   }
 
-  private List<Long> pids(Field field) {
-    List<Long> all = new ArrayList<>(field.pids());
+  private List<Long> pids(Deployment deployment) {
+    List<Long> all = new ArrayList<>(deployment.pids());
     if (database != null) {
       all.addAll(database.pids());
     }
     return all;
   }
 
-  private Map<Fault, String> leftOut(Field field) {
+  private Map<Fault, String> excludedFaults(Deployment deployment) {
     Map<Fault, String> all = new EnumMap<>(Fault.class);
-    all.putAll(field.leftOut());
-    all.putAll(impossible);
+    all.putAll(deployment.unsupportedFaults());
+    all.putAll(unavailableFaults);
     for (Fault fault : Fault.values()) {
       if (!settings.includes(fault)) {
         all.put(fault, "not chosen");
@@ -349,15 +350,15 @@ final class Soak implements AutoCloseable {
   }
 
   /** Records failovers, including unplanned ones, and periodically checks the reads. */
-  private void watch(Field field, History history) {
+  private void watchFailovers(Deployment deployment, History history) {
     String before = null;
     long judged = System.nanoTime();
     try {
       while (true) {
-        TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         String now = before;
         try {
-          now = field.whoRules();
+          now = deployment.describePrimaries();
         } catch (RuntimeException e) {
           if (Thread.currentThread().isInterrupted()) {
             return;
@@ -367,20 +368,21 @@ final class Soak implements AutoCloseable {
           history.count("takeovers", 1);
           long nanos = System.nanoTime();
           // An injected failover has already opened a data loss period. Backdate an unplanned one.
-          History.Time time =
-              history.forgetful(history.isForgetful(nanos) ? nanos : nanos - BEFORE_CHANGE_NANOS);
+          History.OpenPeriod time =
+              history.startDataLoss(
+                  history.mayLoseDataAt(nanos) ? nanos : nanos - FAILOVER_DETECTION_NANOS);
           try {
-            field.awaitSettled();
+            deployment.awaitStable();
           } catch (RuntimeException e) {
             if (Thread.currentThread().isInterrupted()) {
               return;
             }
           }
-          time.end(System.nanoTime() + AFTERMATH_NANOS);
+          time.end(System.nanoTime() + SETTLE_NANOS);
         }
         before = now;
         if (System.nanoTime() - judged > TimeUnit.SECONDS.toNanos(5)) {
-          history.judgeReads();
+          history.checkReads();
           judged = System.nanoTime();
         }
       }
@@ -389,25 +391,25 @@ final class Soak implements AutoCloseable {
     }
   }
 
-  private Report.Part part(
+  private Report.TopologyResult buildResult(
       Topology topology,
       boolean stampede,
       History history,
-      @Nullable Nemesis nemesis,
+      @Nullable FaultInjector injector,
       long startNanos,
       long sourceLoads)
       throws SQLException {
-    double seconds = Terms.seconds(System.nanoTime() - startNanos);
-    History.Findings findings = history.judge(lastValues());
+    double seconds = Parameters.seconds(System.nanoTime() - startNanos);
+    History.Findings findings = history.check(finalValues());
     Map<String, Long> counts = new TreeMap<>(findings.counts());
     if (stampede) {
       counts.put("loadsOfSource", sourceLoads);
     }
-    Map<String, Report.Twin> twins = new LinkedHashMap<>();
+    Map<String, Report.UpdateCounts> twins = new LinkedHashMap<>();
     List<String> remarks = new ArrayList<>();
     if (database != null) {
-      twins.put("unfenced", twin(counts, "unfenced"));
-      twins.put("fenced", twin(counts, "fenced"));
+      twins.put("unfenced", updateCounts(counts, "unfenced"));
+      twins.put("fenced", updateCounts(counts, "fenced"));
       if (counts.getOrDefault("fenced.REJECTED", 0L) == 0) {
         remarks.add("the fence rejected nothing: it was not exercised");
       }
@@ -424,39 +426,39 @@ final class Soak implements AutoCloseable {
     if (!settings.faults().isEmpty()) {
       remarks.add("selected faults: " + String.join(", ", settings.faults()));
     }
-    impossible.forEach(
-        (fault, why) -> {
+    unavailableFaults.forEach(
+        (fault, reason) -> {
           if (settings.includes(fault)) {
-            leftOut.put(fault.description(), why);
+            leftOut.put(fault.description(), reason);
           }
         });
-    return new Report.Part(
+    return new Report.TopologyResult(
         topology.option(),
         topology.description(),
         seconds,
         WORKERS,
-        operations(counts),
-        nemesis == null ? Map.of() : nemesis.injected(),
+        countOperations(counts),
+        injector == null ? Map.of() : injector.faultCounts(),
         leftOut,
-        stampede ? shown(counts) : Map.of(),
+        stampede ? cacheCounts(counts) : Map.of(),
         twins,
         database == null ? "" : database.name(),
         counts,
         findings.violations().stream()
             .map(
                 each ->
-                    new Report.Found(
+                    new Report.ReportedViolation(
                         each.check(),
-                        each.what(),
-                        Terms.seconds(each.at() - startNanos),
+                        each.description(),
+                        Parameters.seconds(each.atNanos() - startNanos),
                         each.expected(),
                         each.actual(),
-                        each.recent()))
+                        each.nearbyEvents()))
             .toList(),
         remarks);
   }
 
-  private static long operations(Map<String, Long> counts) {
+  private static long countOperations(Map<String, Long> counts) {
     return Stream.of(
             "calls",
             "lookups",
@@ -468,7 +470,7 @@ final class Soak implements AutoCloseable {
         .sum();
   }
 
-  private static Map<String, Long> shown(Map<String, Long> counts) {
+  private static Map<String, Long> cacheCounts(Map<String, Long> counts) {
     Map<String, Long> shown = new LinkedHashMap<>();
     for (String what :
         List.of(
@@ -489,22 +491,22 @@ final class Soak implements AutoCloseable {
     return shown;
   }
 
-  private static Report.Twin twin(Map<String, Long> counts, String name) {
-    return new Report.Twin(
+  private static Report.UpdateCounts updateCounts(Map<String, Long> counts, String name) {
+    return new Report.UpdateCounts(
         counts.getOrDefault(name + ".ACKNOWLEDGED", 0L),
         counts.getOrDefault(name + ".REJECTED", 0L),
         counts.getOrDefault(name + ".UNKNOWN", 0L),
         counts.getOrDefault(name + ".lost", 0L));
   }
 
-  private History.LastValues lastValues() {
-    long[][] values = new long[2][Terms.REGISTERS];
+  private History.FinalValues finalValues() {
+    long[][] values = new long[2][Parameters.REGISTERS];
     for (boolean fenced : new boolean[] {true, false}) {
-      for (int register = 0; register < Terms.REGISTERS; register++) {
-        values[fenced ? 1 : 0][register] = last(fenced, register);
+      for (int register = 0; register < Parameters.REGISTERS; register++) {
+        values[fenced ? 1 : 0][register] = finalValue(fenced, register);
       }
     }
-    return new History.LastValues() {
+    return new History.FinalValues() {
       @Override
       public long fenced(int register) {
         return values[1][register];
@@ -517,12 +519,12 @@ final class Soak implements AutoCloseable {
     };
   }
 
-  private long last(boolean fenced, int register) {
+  private long finalValue(boolean fenced, int register) {
     if (database == null) {
       return RegisterCheck.UNKNOWN;
     }
     try (Connection connection = database.connect()) {
-      return Registers.read(connection, fenced, register);
+      return RegisterWorkload.read(connection, fenced, register);
     } catch (SQLException e) {
       // Ctrl-C also stops the database. The check then relies on the recorded updates.
       progress.println("A register can't be read any more: " + e.getMessage());

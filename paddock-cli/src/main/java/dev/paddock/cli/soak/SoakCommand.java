@@ -7,8 +7,8 @@ package dev.paddock.cli.soak;
 import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.Numbers;
-import dev.paddock.cli.tool.Spans;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.sql.SQLException;
@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
 public final class SoakCommand implements Callable<Integer> {
   private static final double MINUTES_MIN = 0.1;
   private static final double MINUTES_MAX = 24 * 60;
-  private static final long FAREWELL_SECONDS = 30;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 30;
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -139,7 +139,7 @@ public final class SoakCommand implements Callable<Integer> {
       System.out.print(json ? Json.write(report) + "\n" : report.table());
       return report.passed() ? 0 : 1;
     } finally {
-      unhook(atExit);
+      removeShutdownHook(atExit);
     }
   }
 
@@ -148,18 +148,18 @@ public final class SoakCommand implements Callable<Integer> {
       throws IOException, SQLException, InterruptedException {
     Thread main = Thread.currentThread();
     try (Soak soak = new Soak(settings, progress)) {
-      Thread atExit = new Thread(() -> endEarly(soak, main, ended), "paddock-soak-exit");
+      Thread atExit = new Thread(() -> onShutdown(soak, main, ended), "paddock-soak-exit");
       Runtime.getRuntime().addShutdownHook(atExit);
       Report report = soak.run();
       out.print(json ? Json.write(report) + "\n" : report.table());
       out.flush();
-      unhook(atExit);
+      removeShutdownHook(atExit);
       return report.exitCode();
     }
   }
 
   /** Handles Ctrl-C by letting the main thread stop the processes and print a partial report. */
-  private static void endEarly(Soak soak, Thread main, CountDownLatch ended) {
+  private static void onShutdown(Soak soak, Thread main, CountDownLatch ended) {
     soak.interrupt();
     if (!interruptAndAwait(main, ended)) {
       soak.destroyWorkers();
@@ -169,14 +169,14 @@ public final class SoakCommand implements Callable<Integer> {
   private static boolean interruptAndAwait(Thread main, CountDownLatch ended) {
     main.interrupt();
     try {
-      return ended.await(FAREWELL_SECONDS, TimeUnit.SECONDS);
+      return ended.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
   }
 
-  private static void unhook(Thread atExit) {
+  private static void removeShutdownHook(Thread atExit) {
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException e) {
@@ -191,30 +191,30 @@ public final class SoakCommand implements Callable<Integer> {
       if (isOutbox()
           && spec != null
           && spec.commandLine().getParseResult().hasMatchedOption(option)) {
-        throw refused(
+        throw usageError(
             option + ": --workload outbox runs fixed rounds and takes only --seed and --json");
       }
     }
     List<Topology> topologies = Topology.of(topology);
     if (topologies == null) {
-      throw refused(
+      throw usageError(
           "--topology: must be one of single, redlock, cluster, all, is \"" + topology + "\"");
     }
     boolean stampede = workload == null || workload.equals("stampede");
     boolean register = workload == null || workload.equals("register");
     if (!stampede && !register && !isOutbox()) {
-      throw refused("--workload: must be stampede, register or outbox, is \"" + workload + "\"");
+      throw usageError("--workload: must be stampede, register or outbox, is \"" + workload + "\"");
     }
     if (!register && topologies.equals(List.of(Topology.REDLOCK))) {
-      throw refused(
+      throw usageError(
           "--topology redlock stores only leases, not cached values: use --workload register");
     }
     if (!register) {
-      topologies = topologies.stream().filter(Topology::caches).toList();
+      topologies = topologies.stream().filter(Topology::supportsCaches).toList();
     }
     for (String fault : faults) {
       if (!Fault.options().contains(fault)) {
-        throw refused(
+        throw usageError(
             "--faults: there is no fault \""
                 + fault
                 + "\"; there are "
@@ -226,12 +226,12 @@ public final class SoakCommand implements Callable<Integer> {
   }
 
   private double minutes() {
-    Duration duration = Spans.parse(minutes);
+    Duration duration = Durations.parse(minutes);
     double value = duration == null ? Numbers.parse(minutes) : duration.toMillis() / 60_000.0;
     if (value >= MINUTES_MIN && value <= MINUTES_MAX) {
       return value;
     }
-    throw refused(
+    throw usageError(
         "--minutes: must be a number from 0.1 to 1440 or a duration from 6s to 24h, is \""
             + minutes
             + "\"");
@@ -244,11 +244,11 @@ public final class SoakCommand implements Callable<Integer> {
     try {
       return Long.parseLong(seed);
     } catch (NumberFormatException e) {
-      throw refused("--seed: must be a whole number, is \"" + seed + "\"");
+      throw usageError("--seed: must be a whole number, is \"" + seed + "\"");
     }
   }
 
-  private ParameterException refused(String message) {
+  private ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }

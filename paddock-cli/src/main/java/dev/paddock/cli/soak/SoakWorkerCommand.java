@@ -6,7 +6,7 @@ package dev.paddock.cli.soak;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.Paddock;
-import dev.paddock.cli.process.Instructions;
+import dev.paddock.cli.process.InstructionReader;
 import dev.paddock.cli.process.Json;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -26,39 +26,44 @@ import picocli.CommandLine.Command;
 @Command(name = "soak-worker", hidden = true)
 public final class SoakWorkerCommand implements Callable<Integer> {
   private static final long FLUSH_MILLIS = 200;
-  private static final long END_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+  private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final ReentrantLock outputLock = new ReentrantLock();
   private final PrintStream output = System.out;
   private final AtomicBoolean stopping = new AtomicBoolean();
-  private final Counts counts = new Counts();
+  private final Counters counts = new Counters();
   private final List<Thread> threads = new ArrayList<>();
-  private @Nullable Stampede stampede;
+  private @Nullable CacheWorkload cacheWorkload;
 
   @Override
   public Integer call() throws InterruptedException {
     // Keep other output out of the JSON stream.
     System.setOut(System.err);
-    Instructions<Told> input =
-        Instructions.hear(
-            System.in, Told.class, told -> told instanceof Told.Bye, SoakWorkerCommand::servers);
-    Told first = input.next();
-    if (first instanceof Told.Write write) {
+    InstructionReader<Instruction> input =
+        InstructionReader.start(
+            System.in,
+            Instruction.class,
+            instruction -> instruction instanceof Instruction.Exit,
+            SoakWorkerCommand::serverPids);
+    Instruction first = input.next();
+    if (first instanceof Instruction.ConfigureWriter write) {
       new OutboxWriter(write, output).run(input);
       return 0;
     }
-    Told.Hello hello = (Told.Hello) first;
+    Instruction.Init init = (Instruction.Init) first;
     Deque<AutoCloseable> open = new ArrayDeque<>();
     try {
-      begin(hello, open);
-      say(new Said.Ready());
-      for (Told told = input.next(); !(told instanceof Told.Bye); told = input.next()) {
-        if (told instanceof Told.Stop) {
+      startWorkloads(init, open);
+      send(new WorkerMessage.Ready());
+      for (Instruction instruction = input.next();
+          !(instruction instanceof Instruction.Exit);
+          instruction = input.next()) {
+        if (instruction instanceof Instruction.Stop) {
           daemon("stop", this::stop).start();
         }
       }
     } catch (RuntimeException e) {
-      say(new Said.Trouble(e.toString()));
+      send(new WorkerMessage.Failed(e.toString()));
     }
     Thread closing = daemon("close", () -> open.forEach(SoakWorkerCommand::close));
     closing.start();
@@ -70,26 +75,28 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void begin(Told.Hello hello, Deque<AutoCloseable> open) {
-    SplittableRandom seeds = new SplittableRandom(hello.seed());
-    Connections connections = new Connections(hello);
+  private void startWorkloads(Instruction.Init init, Deque<AutoCloseable> open) {
+    SplittableRandom seeds = new SplittableRandom(init.seed());
+    Connections connections = new Connections(init);
     open.push(connections);
     List<Runnable> tasks = new ArrayList<>();
-    tasks.add(new Heartbeat(this::say));
-    if (hello.sourceFile() != null) {
-      Stampede calls =
-          new Stampede(this::say, counts, Truth.open(Path.of(hello.sourceFile())), stopping);
-      stampede = calls;
+    tasks.add(new Heartbeat(this::send));
+    if (init.sourceFile() != null) {
+      CacheWorkload calls =
+          new CacheWorkload(
+              this::send, counts, SourceOfTruth.open(Path.of(init.sourceFile())), stopping);
+      cacheWorkload = calls;
       Paddock paddock = connections.paddock(calls::onEvent);
       open.push(paddock);
-      tasks.addAll(calls.threads(paddock, seeds));
+      tasks.addAll(calls.tasks(paddock, seeds));
       tasks.add(() -> flushUntilStopped(calls));
     }
-    if (hello.databaseUrl() != null) {
-      Registers registers = new Registers(this::say, counts, hello.databaseUrl(), stopping);
+    if (init.databaseUrl() != null) {
+      RegisterWorkload registers =
+          new RegisterWorkload(this::send, counts, init.databaseUrl(), stopping);
       LeaseLock lock = connections.leases(registers::onEvent);
       open.push(lock);
-      tasks.addAll(registers.threads(lock, seeds));
+      tasks.addAll(registers.tasks(lock, seeds));
     }
     for (Runnable task : tasks) {
       threads.add(daemon("soak", () -> run(task)));
@@ -107,13 +114,15 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      say(new Said.Trouble(e + (e.getStackTrace().length > 0 ? " " + e.getStackTrace()[0] : "")));
+      send(
+          new WorkerMessage.Failed(
+              e + (e.getStackTrace().length > 0 ? " " + e.getStackTrace()[0] : "")));
     }
   }
 
-  private void flushUntilStopped(Stampede calls) {
+  private void flushUntilStopped(CacheWorkload calls) {
     while (!stopping.get()) {
-      Stampede.pause(FLUSH_MILLIS);
+      CacheWorkload.pause(FLUSH_MILLIS);
       calls.flush();
     }
   }
@@ -123,21 +132,21 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     long start = System.nanoTime();
     // Skip the first thread, the heartbeat, which keeps running.
     for (Thread thread : threads.subList(1, threads.size())) {
-      long left = END_NANOS_MAX - (System.nanoTime() - start);
+      long left = STOP_TIMEOUT_NANOS - (System.nanoTime() - start);
       try {
         thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(left)));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
       if (thread.isAlive()) {
-        say(new Said.Trouble("a call did not finish"));
+        send(new WorkerMessage.Failed("a call did not finish"));
         break;
       }
     }
-    if (stampede != null) {
-      stampede.flush();
+    if (cacheWorkload != null) {
+      cacheWorkload.flush();
     }
-    say(new Said.Done(counts.get()));
+    send(new WorkerMessage.Done(counts.snapshot()));
   }
 
   private static void close(AutoCloseable each) {
@@ -149,17 +158,17 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     }
   }
 
-  private static @Nullable List<Long> servers(Told told) {
-    if (told instanceof Told.Write write) {
+  private static @Nullable List<Long> serverPids(Instruction instruction) {
+    if (instruction instanceof Instruction.ConfigureWriter write) {
       return write.pids();
     }
-    return told instanceof Told.Hello hello
-        ? hello.pids()
-        : told instanceof Told.Outlive outlive ? outlive.pids() : null;
+    return instruction instanceof Instruction.Init init
+        ? init.pids()
+        : instruction instanceof Instruction.UpdateServerPids update ? update.pids() : null;
   }
 
-  private void say(Said said) {
-    String line = Json.write(said);
+  private void send(WorkerMessage message) {
+    String line = Json.write(message);
     outputLock.lock();
     try {
       output.println(line);

@@ -30,7 +30,7 @@ enum Topology {
   }
 
   /** Returns whether the topology can store cached values. A Redlock holds only leases. */
-  boolean caches() {
+  boolean supportsCaches() {
     return this != REDLOCK;
   }
 

@@ -10,17 +10,22 @@ import java.util.List;
  * A broken guarantee.
  *
  * @param check the name of the check that found it
- * @param at when it happened, on the monotonic clock
- * @param recent the surrounding events of the affected key or register, if any
+ * @param atNanos when it happened, on the monotonic clock
+ * @param nearbyEvents the surrounding events of the affected key or register, if any
  */
 record Violation(
-    String check, String what, long at, String expected, String actual, List<String> recent) {
+    String check,
+    String description,
+    long atNanos,
+    String expected,
+    String actual,
+    List<String> nearbyEvents) {
 
-  Violation(String check, String what, long at, String expected, String actual) {
-    this(check, what, at, expected, actual, List.of());
+  Violation(String check, String description, long atNanos, String expected, String actual) {
+    this(check, description, atNanos, expected, actual, List.of());
   }
 
-  Violation with(List<String> happened) {
-    return new Violation(check, what, at, expected, actual, happened);
+  Violation withEvents(List<String> happened) {
+    return new Violation(check, description, atNanos, expected, actual, happened);
   }
 }

@@ -12,28 +12,33 @@ final class WaitCheck {
   private WaitCheck() {}
 
   /** Returns a violation if the call took too long, or else null. */
-  static @Nullable Violation judge(
-      String worker, int key, long begun, long ended, List<Span> stalls) {
-    if (ended - begun <= Terms.CALL_MAX.toNanos()) {
+  static @Nullable Violation check(
+      String worker, int key, long startNanos, long endNanos, List<Interval> stalls) {
+    if (endNanos - startNanos <= Parameters.MAX_CALL_TIME.toNanos()) {
       return null;
     }
-    long ran = ended - begun - stalled(begun, ended, stalls);
-    if (ran <= Terms.CALL_MAX.toNanos()) {
+    long ran = endNanos - startNanos - stalledNanos(startNanos, endNanos, stalls);
+    if (ran <= Parameters.MAX_CALL_TIME.toNanos()) {
       return null;
     }
     return new Violation(
         "waits",
         "a call of worker " + worker + " for key " + key + " took too long",
-        begun,
-        "at most " + Terms.seconds(Terms.CALL_MAX.toNanos()) + " s, excluding stalls",
-        Terms.seconds(ended - begun) + " s, of which the process ran " + Terms.seconds(ran) + " s");
+        startNanos,
+        "at most "
+            + Parameters.seconds(Parameters.MAX_CALL_TIME.toNanos())
+            + " s, excluding stalls",
+        Parameters.seconds(endNanos - startNanos)
+            + " s, of which the process ran "
+            + Parameters.seconds(ran)
+            + " s");
   }
 
-  private static long stalled(long begun, long ended, List<Span> stalls) {
+  private static long stalledNanos(long startNanos, long endNanos, List<Interval> stalls) {
     long sum = 0;
-    for (Span stall : stalls) {
-      if (stall.touches(begun, ended)) {
-        sum += Math.min(ended, stall.to()) - Math.max(begun, stall.from());
+    for (Interval stall : stalls) {
+      if (stall.overlaps(startNanos, endNanos)) {
+        sum += Math.min(endNanos, stall.to()) - Math.max(startNanos, stall.from());
       }
     }
     return sum;

@@ -2,9 +2,10 @@
  * Implements {@code paddock soak}, which checks Paddock's guarantees on real servers under random
  * faults.
  *
- * <p>{@code Soak} starts a {@code Field} and a {@code Crew}, and {@code Nemesis} disrupts both. The
- * workers run {@code Stampede} and {@code Registers}. {@code History} records their messages and
- * passes them to the checks, such as {@code LoadCheck} and {@code FreshnessCheck}.
+ * <p>{@code Soak} starts a {@code Deployment} and a {@code WorkerPool}, and {@code FaultInjector}
+ * disrupts both. The workers run {@code CacheWorkload} and {@code RegisterWorkload}. {@code
+ * History} records their messages and passes them to the checks, such as {@code LoadCheck} and
+ * {@code FreshnessCheck}.
  */
 @NullMarked
 package dev.paddock.cli.soak;

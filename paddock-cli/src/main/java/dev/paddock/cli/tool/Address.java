@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 public final class Address {
   private final List<String> uris;
   private final boolean redlock;
-  private final List<RedisURI> named;
+  private final List<RedisURI> redisUris;
 
   private Address(List<String> uris, boolean redlock) {
     this.uris = uris;
     this.redlock = redlock;
-    this.named = uris.stream().flatMap(uri -> LettuceServers.named(uri).stream()).toList();
+    this.redisUris = uris.stream().flatMap(uri -> LettuceServers.named(uri).stream()).toList();
   }
 
   /**
@@ -46,7 +46,7 @@ public final class Address {
     List<String> whole =
         uris.stream().map(uri -> RedisUriText.withCredentials(uri, user, password)).toList();
     Address address = new Address(whole, true);
-    if (address.named.stream().anyMatch(uri -> !uri.getSentinels().isEmpty())) {
+    if (address.redisUris.stream().anyMatch(uri -> !uri.getSentinels().isEmpty())) {
       throw new IllegalArgumentException(
           "Redlock servers cannot use Sentinel: specify each as redis://host:port");
     }
@@ -61,8 +61,8 @@ public final class Address {
    * Returns the parsed URIs: one for a server or Sentinel group, or one per cluster seed or Redlock
    * server.
    */
-  public List<RedisURI> named() {
-    return named;
+  public List<RedisURI> redisUris() {
+    return redisUris;
   }
 
   /**
@@ -70,7 +70,7 @@ public final class Address {
    *
    * @throws IllegalArgumentException if this is a Redlock address
    */
-  public StoreFactory caches() {
+  public StoreFactory cacheStore() {
     if (redlock) {
       throw new IllegalArgumentException(
           "a Redlock stores no cached values: pass the cache's Redis with --redis");
@@ -83,29 +83,29 @@ public final class Address {
    *
    * @throws IllegalArgumentException if a Redlock has too few or too many servers
    */
-  public LeaseStoreFactory leases(Duration longestLease) {
-    return redlock ? group(longestLease).toInspect() : locks(longestLease);
+  public LeaseStoreFactory inspectionStore(Duration longestLease) {
+    return redlock ? redlockGroup(longestLease).toInspect() : leaseStore(longestLease);
   }
 
   /** Returns a store factory for acquiring leases, as an application would. */
-  public LeaseStoreFactory locks(Duration longestLease) {
-    return redlock ? group(longestLease) : LettuceRedis.leases(uris.get(0));
+  public LeaseStoreFactory leaseStore(Duration longestLease) {
+    return redlock ? redlockGroup(longestLease) : LettuceRedis.leases(uris.get(0));
   }
 
   /** Returns the Redlock group of these servers. */
-  public LettuceRedlock group(Duration longestLease) {
+  public LettuceRedlock redlockGroup(Duration longestLease) {
     LettuceRedlock all =
         uris.size() == 1 ? LettuceRedis.redlock(uris.get(0)) : LettuceRedis.redlock(uris);
     return all.longestLease(longestLease);
   }
 
   /** Returns the hosts and ports, without credentials. */
-  public String shown() {
-    return named.stream().map(LettuceServers::address).collect(Collectors.joining(","));
+  public String displayName() {
+    return redisUris.stream().map(LettuceServers::address).collect(Collectors.joining(","));
   }
 
   @Override
   public String toString() {
-    return shown();
+    return displayName();
   }
 }

@@ -77,7 +77,7 @@ public final class AddressOptions {
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "5s",
-      converter = Spans.class,
+      converter = Durations.class,
       description = "timeout for connecting and for each command (default: ${DEFAULT-VALUE})")
   private Duration timeout = Duration.ofSeconds(5);
 
@@ -91,13 +91,13 @@ public final class AddressOptions {
   /** Validates and returns the timeout for connecting and for each command. */
   public Duration timeout() {
     if (timeout.compareTo(TIMEOUT_MIN) < 0 || timeout.compareTo(TIMEOUT_MAX) > 0) {
-      throw refused("--timeout: must be from 10ms to 5m");
+      throw usageError("--timeout: must be from 10ms to 5m");
     }
     return timeout;
   }
 
   /** Returns whether an option or the environment names a server. */
-  public boolean isGiven() {
+  public boolean hasAddress() {
     return redis != null
         || !redlock.isEmpty()
         || !environment.getOrDefault(URI_VARIABLE, "").isEmpty();
@@ -110,7 +110,7 @@ public final class AddressOptions {
    */
   public Address address() {
     if (redis != null && !redlock.isEmpty()) {
-      throw refused("--redis and --redlock are mutually exclusive");
+      throw usageError("--redis and --redlock are mutually exclusive");
     }
     try {
       if (!redlock.isEmpty()) {
@@ -118,16 +118,17 @@ public final class AddressOptions {
       }
       String uri = redis == null ? environment.get(URI_VARIABLE) : redis;
       if (uri == null || uri.isEmpty()) {
-        throw refused("no server given: pass --redis URI or set " + URI_VARIABLE);
+        throw usageError("no server given: pass --redis URI or set " + URI_VARIABLE);
       }
       return Address.of(uri, user, password());
     } catch (IllegalArgumentException e) {
-      throw refused((redlock.isEmpty() ? "--redis: " : "--redlock: ") + advised(e.getMessage()));
+      throw usageError(
+          (redlock.isEmpty() ? "--redis: " : "--redlock: ") + withPasswordAdvice(e.getMessage()));
     }
   }
 
   /** Appends {@link #passwordAdvice} to an error message, if it applies. */
-  public static String advised(@Nullable String message) {
+  public static String withPasswordAdvice(@Nullable String message) {
     String text = String.valueOf(message);
     String advice = passwordAdvice(text);
     return advice.isEmpty() ? text : text + "; " + advice;
@@ -149,33 +150,33 @@ public final class AddressOptions {
    *
    * @throws ParameterException if the URI is malformed; the message does not include it
    */
-  public Address other(String option, String uri) {
+  public Address parseAddress(String option, String uri) {
     try {
       return Address.of(uri, user, password());
     } catch (IllegalArgumentException e) {
-      throw refused(option + ": " + advised(e.getMessage()));
+      throw usageError(option + ": " + withPasswordAdvice(e.getMessage()));
     }
   }
 
-  private @Nullable String asked;
+  private @Nullable String promptedPassword;
 
   @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
   private @Nullable String password() {
     if (!askPassword) {
       return environment.get(PASSWORD_VARIABLE);
     }
-    if (asked == null) {
+    if (promptedPassword == null) {
       Console console = System.console();
       char[] typed = console == null ? null : console.readPassword("Password: ");
       if (typed == null) {
-        throw refused("--ask-password needs a terminal; set " + PASSWORD_VARIABLE);
+        throw usageError("--ask-password needs a terminal; set " + PASSWORD_VARIABLE);
       }
-      asked = new String(typed);
+      promptedPassword = new String(typed);
     }
-    return asked;
+    return promptedPassword;
   }
 
-  private ParameterException refused(String message) {
+  private ParameterException usageError(String message) {
     if (spec == null) {
       throw new IllegalStateException(message);
     }

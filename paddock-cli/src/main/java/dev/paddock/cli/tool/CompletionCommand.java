@@ -45,7 +45,7 @@ public final class CompletionCommand implements Callable<Integer> {
    * The options that the launcher script handles outside this jar, by command. True means that the
    * option takes a value. A test compares this table with their sources.
    */
-  static final Map<String, Map<String, Boolean>> ELSEWHERE =
+  static final Map<String, Map<String, Boolean>> LAUNCHER_OPTIONS =
       Map.of(
           "benchmark",
           options(
@@ -108,7 +108,7 @@ public final class CompletionCommand implements Callable<Integer> {
           spec.commandLine(), "SHELL: must be bash or zsh, is \"" + shell + "\"");
     }
     CommandLine root = spec.root().commandLine();
-    ELSEWHERE.forEach(
+    LAUNCHER_OPTIONS.forEach(
         (name, options) -> {
           if (!root.getSubcommands().containsKey(name)) {
             root.addSubcommand(name, CommandSpec.create());

@@ -10,7 +10,7 @@ public final class ExitCodes {
   public static final int OK = 0;
 
   /** The doctor has warnings, the operation was not performed, or nothing was found. */
-  public static final int NO = 1;
+  public static final int NEGATIVE_RESULT = 1;
 
   /** The command found a serious problem, such as two holders of one lease. */
   public static final int FAULT = 2;
@@ -22,7 +22,7 @@ public final class ExitCodes {
   public static final int USAGE = 64;
 
   /** The command failed with an internal error (EX_SOFTWARE). */
-  public static final int CRASHED = 70;
+  public static final int INTERNAL_ERROR = 70;
 
   private ExitCodes() {}
 }

@@ -35,7 +35,7 @@ public final class Numbers {
   }
 
   /** Converts a decimal number or a percentage. */
-  public static final class Decimal implements ITypeConverter<Double> {
+  public static final class DecimalConverter implements ITypeConverter<Double> {
     @Override
     public Double convert(String text) {
       String plain = text.strip();
@@ -49,13 +49,14 @@ public final class Numbers {
   }
 
   /** Converts a rate such as 10k, 100/s or 600/min to events per second. */
-  public static final class Rate implements ITypeConverter<Double> {
+  public static final class RateConverter implements ITypeConverter<Double> {
     @Override
     public Double convert(String text) {
       Matcher rate = RATE.matcher(text.strip());
       TimeUnit per =
           rate.matches()
-              ? Spans.unit(Objects.requireNonNullElse(rate.group(3), "s").toLowerCase(Locale.ROOT))
+              ? Durations.unit(
+                  Objects.requireNonNullElse(rate.group(3), "s").toLowerCase(Locale.ROOT))
               : null;
       if (per == null) {
         throw new TypeConversionException(

@@ -97,9 +97,9 @@ final class AdviceTest {
     Advice advice = new Advice(workload);
     for (boolean onePerProcess : new boolean[] {false, true}) {
       CacheAside aside = new CacheAside(workload, onePerProcess);
-      Duration time = Duration.ofMillis((long) (advice.cycle() * 1_000 * 300));
+      Duration time = Duration.ofMillis((long) (advice.expiryInterval() * 1_000 * 300));
       ask(aside.world.environment(), rate, processes, time, aside::request);
-      double expected = onePerProcess ? advice.loadsPerProcess() : advice.loadsUnprotected();
+      double expected = onePerProcess ? advice.loadsWithSingleFlight() : advice.loadsUnprotected();
       assertThat(aside.expiries).isCloseTo(300, within(5));
       // Four deviations of a mean of 300 expiries: of a Poisson number, at most.
       assertThat((double) aside.loads / aside.expiries)
@@ -174,12 +174,13 @@ final class AdviceTest {
         fleet.world.environment(),
         50,
         4,
-        Duration.ofMillis((long) (advice.cycle() * 1_000 * expiries)),
+        Duration.ofMillis((long) (advice.expiryInterval() * 1_000 * expiries)),
         fleet::request);
     assertThat((double) fleet.loadStarts.size()).isCloseTo(expiries, within(4.0));
     // The one that loads waits too, for all of the load.
     double waiters = (double) fleet.waits.size() / fleet.loadStarts.size() - 1;
-    assertThat(waiters).isCloseTo(advice.waiters(), within(4 * Math.sqrt(25.0 / expiries)));
+    assertThat(waiters)
+        .isCloseTo(advice.waitersPerExpiry(), within(4 * Math.sqrt(25.0 / expiries)));
     double all = fleet.waits.stream().mapToDouble(Double::doubleValue).sum();
     double mean =
         (all - fleet.loadStarts.size() * 0.5) / (fleet.waits.size() - fleet.loadStarts.size());
@@ -190,10 +191,10 @@ final class AdviceTest {
   void earlyRefresh_figuresAreThoseOfThePaper() {
     Advice advice = new Advice(workload(100, 1, 1, 60, 2));
     assertThat(advice.beta()).isEqualTo(1);
-    assertThat(advice.draws(1)).isCloseTo(2.72, within(0.005));
-    assertThat(advice.draws(0.5)).isCloseTo(7.39, within(0.005));
-    assertThat(advice.draws(2)).isCloseTo(1.65, within(0.005));
-    assertThat(advice.gap(1)).isCloseTo(5.18, within(0.005));
+    assertThat(advice.refreshTriggers(1)).isCloseTo(2.72, within(0.005));
+    assertThat(advice.refreshTriggers(0.5)).isCloseTo(7.39, within(0.005));
+    assertThat(advice.refreshTriggers(2)).isCloseTo(1.65, within(0.005));
+    assertThat(advice.refreshLeadTime(1)).isCloseTo(5.18, within(0.005));
   }
 
   /** From one load to the next it is the TTL and the load, less what was left at the refresh. */
@@ -209,19 +210,23 @@ final class AdviceTest {
         fleet.world.environment(),
         rate,
         2,
-        Duration.ofMillis((long) ((ttl + load - advice.gap(1)) * 1_000 * 150)),
+        Duration.ofMillis((long) ((ttl + load - advice.refreshLeadTime(1)) * 1_000 * 150)),
         fleet::request);
     List<Double> starts = fleet.loadStarts;
     double cycle = (starts.get(starts.size() - 1) - starts.get(0)) / (starts.size() - 1);
     double late = Math.exp(-rate * advice.delta()) / rate;
     // A gap deviates by about 1.3 delta.
     assertThat(ttl + load - cycle)
-        .isCloseTo(advice.gap(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
+        .isCloseTo(advice.refreshLeadTime(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
     double met = fleet.waits.isEmpty() ? 0 : met(fleet);
     assertThat(met)
         .isCloseTo(
-            advice.noticed(1),
-            within(0.01 + 4 * Math.sqrt(advice.noticed(1) * (1 - advice.noticed(1)) / 150)));
+            advice.missProbability(1),
+            within(
+                0.01
+                    + 4
+                        * Math.sqrt(
+                            advice.missProbability(1) * (1 - advice.missProbability(1)) / 150)));
   }
 
   /** The part of loads at which at least one caller found nothing fresh. */
@@ -254,7 +259,8 @@ final class AdviceTest {
               .map(event -> ((CacheEvent.LeaseEnded) event).leaseTime())
               .reduce((one, next) -> next)
               .orElseThrow();
-      assertThat(last.toMillis() / 1e3).isCloseTo(advice.lease(), within(0.02 * advice.lease()));
+      assertThat(last.toMillis() / 1e3)
+          .isCloseTo(advice.leaseSeconds(), within(0.02 * advice.leaseSeconds()));
       fleet.world.close();
     }
   }
@@ -262,10 +268,10 @@ final class AdviceTest {
   @Test
   void beta_ofARareKey_isRaisedUntilFewExpiriesAreMet() {
     Advice rare = new Advice(workload(5, 1, 1, 600, 2));
-    assertThat(rare.noticed(1)).isGreaterThan(0.01);
+    assertThat(rare.missProbability(1)).isGreaterThan(0.01);
     assertThat(rare.beta()).isGreaterThan(1);
-    assertThat(rare.noticed(rare.beta())).isLessThanOrEqualTo(0.01);
-    assertThat(rare.noticed(rare.beta() - 0.5)).isGreaterThan(0.01);
+    assertThat(rare.missProbability(rare.beta())).isLessThanOrEqualTo(0.01);
+    assertThat(rare.missProbability(rare.beta() - 0.5)).isGreaterThan(0.01);
   }
 
   @ParameterizedTest

@@ -69,7 +69,7 @@ final class CacheToolIT {
       Cache<String, String> posts = posts(paddock);
       Ran none = show(server, "42");
       assertThat(none.out()).contains("shop:posts:42: nothing is stored", "no load in progress");
-      assertThat(none.exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(none.exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
 
       String loaded = posts.get("42", id -> "hello");
       assertThat(loaded).isEqualTo("hello");
@@ -211,7 +211,7 @@ final class CacheToolIT {
       assertThat(cache("invalidate", "osts[2]", "--all", "--yes", at[1]).out())
           .as("a part of another name")
           .contains("no values were found for this cache: check the name");
-      assertThat(mistyped.exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(mistyped.exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
       Ran unprefixed = cache("invalidate", "posts[2]", "--all", "--yes", at[1]);
       assertThat(unprefixed.out()).contains("some exist for shop:posts[2]: add --prefix shop:");
       assertThat(cache("show", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
@@ -376,7 +376,7 @@ final class CacheToolIT {
       posts(paddock).put("1", "one");
       Ran ran = cache("invalidate", "posts", "1", "--json", at);
       assertThat(ran.out()).contains("NOTHING_STORED", "add --prefix shop:");
-      assertThat(ran.exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(ran.exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
     }
   }
 

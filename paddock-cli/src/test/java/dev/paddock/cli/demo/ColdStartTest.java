@@ -7,7 +7,7 @@ package dev.paddock.cli.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.cli.demo.ColdStart.Variant;
-import dev.paddock.cli.demo.ColdStartFigures.Permits;
+import dev.paddock.cli.demo.ColdStartStats.Permits;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,58 +27,58 @@ final class ColdStartTest {
     return loads;
   }
 
-  private static ColdStartFigures figures(List<Load> loads) {
-    return ColdStartFigures.of(Variant.LIMITED, loads, 2, null);
+  private static ColdStartStats figures(List<Load> loads) {
+    return ColdStartStats.of(Variant.LIMITED, loads, 2, null);
   }
 
-  private static Verdict judge(Variant variant, List<Load> loads, int unanswered) {
-    return new ColdStart(variant, 2).judge(loads, unanswered, figures(loads));
+  private static Verdict evaluate(Variant variant, List<Load> loads, int unanswered) {
+    return new ColdStart(variant, 2).evaluate(loads, unanswered, figures(loads));
   }
 
   @Test
   void figures_everyPermitAlwaysInUse_reachTheLimit() {
-    assertThat(figures(waves(20, 12, 4))).isEqualTo(new ColdStartFigures(800, 100, 50, null, null));
+    assertThat(figures(waves(20, 12, 4))).isEqualTo(new ColdStartStats(800, 100, 50, null, null));
   }
 
   @Test
   void judge_lowThroughput_reportsTheMissWithoutFailing() {
-    Verdict verdict = judge(Variant.LIMITED, waves(26, 8, 8), 0);
+    Verdict verdict = evaluate(Variant.LIMITED, waves(26, 8, 8), 0);
     assertThat(verdict.met()).isTrue();
     assertThat(verdict.observed()).contains("629 loads/s, 78 % of 800", "MISSED");
   }
 
   @Test
   void judge_oneLoadTooMany_fails() {
-    assertThat(judge(Variant.LIMITED, waves(20, 9, 8), 0).met()).isFalse();
+    assertThat(evaluate(Variant.LIMITED, waves(20, 9, 8), 0).met()).isFalse();
   }
 
   @Test
   void judge_processLoadsOnlyAfterAnotherHasFinished_fails() {
     List<Load> loads = waves(20, 16);
     loads.add(new Load(1, 999, 200_000, 200_000, 220_000, false));
-    assertThat(judge(Variant.LIMITED, loads, 0).met()).isFalse();
+    assertThat(evaluate(Variant.LIMITED, loads, 0).met()).isFalse();
   }
 
   @Test
   void judge_readWithoutValue_failsAndNoStallExcusesIt() {
-    Verdict verdict = judge(Variant.LIMITED, waves(20, 8, 8), 1);
+    Verdict verdict = evaluate(Variant.LIMITED, waves(20, 8, 8), 1);
     assertThat(verdict.met()).isFalse();
-    assertThat(verdict.excusable()).isFalse();
+    assertThat(verdict.explainedByStall()).isFalse();
   }
 
   @Test
   void judge_control_mustExceedTheLimitInTheFleetOnly() {
-    assertThat(judge(Variant.CONTROL, waves(20, 16, 16), 0).met()).isTrue();
-    assertThat(judge(Variant.CONTROL, waves(20, 8, 8), 0).met()).isFalse();
-    assertThat(judge(Variant.CONTROL, waves(20, 17, 1), 0).met()).isFalse();
+    assertThat(evaluate(Variant.CONTROL, waves(20, 16, 16), 0).met()).isTrue();
+    assertThat(evaluate(Variant.CONTROL, waves(20, 8, 8), 0).met()).isFalse();
+    assertThat(evaluate(Variant.CONTROL, waves(20, 17, 1), 0).met()).isFalse();
   }
 
   @Test
   void figures_permitsReturnLate_missTheTarget() {
     List<Load> loads = waves(100, 16);
-    assertThat(ColdStartFigures.of(Variant.KILLED, loads, 1, new Permits(9, 3100)).missedTarget())
+    assertThat(ColdStartStats.of(Variant.KILLED, loads, 1, new Permits(9, 3100)).missedTarget())
         .isNull();
-    assertThat(ColdStartFigures.of(Variant.KILLED, loads, 1, new Permits(9, 3101)).missedTarget())
-        .isEqualTo(ColdStartFigures.RETURN_TARGET);
+    assertThat(ColdStartStats.of(Variant.KILLED, loads, 1, new Permits(9, 3101)).missedTarget())
+        .isEqualTo(ColdStartStats.PERMIT_REUSE_TARGET);
   }
 }

@@ -47,7 +47,7 @@ final class DemoCommandTest {
     DemoCommand command = parsed("--source-connections=1", "--only=unprotected,plain-del");
 
     assertThat(command.experiments())
-        .extracting(each -> each.sizes(command.settings()).sourceConnections())
+        .extracting(each -> each.effectiveSettings(command.settings()).sourceConnections())
         .containsExactly(1, 0);
   }
 
@@ -58,7 +58,7 @@ final class DemoCommandTest {
 
   @Test
   void allCallers_callersAreGivenPerProcess_areThoseOfAllProcesses() {
-    assertThat(parsed("--processes=3", "--callers=7").settings().allCallers()).isEqualTo(21);
+    assertThat(parsed("--processes=3", "--callers=7").settings().totalCallers()).isEqualTo(21);
   }
 
   @Test
@@ -66,8 +66,8 @@ final class DemoCommandTest {
     assertThat(parsed().experiments())
         .hasSize(17)
         .isEqualTo(
-            Catalogue.on(Topology.STANDALONE).stream()
-                .filter(each -> !each.hasFixedSizes())
+            Experiments.supportedOn(Topology.STANDALONE).stream()
+                .filter(each -> !each.hasFixedSettings())
                 .toList());
   }
 
@@ -96,7 +96,7 @@ final class DemoCommandTest {
   private static List<String> fleets(String... options) {
     DemoCommand command = parsed(options);
     return command.experiments().stream()
-        .map(each -> each.name() + " " + each.sizes(command.settings()).processes())
+        .map(each -> each.name() + " " + each.effectiveSettings(command.settings()).processes())
         .toList();
   }
 
@@ -146,6 +146,6 @@ final class DemoCommandTest {
   void limit_longestLoads_leavesTimeForTheLongestExperiment() {
     Settings settings = parsed("--load-time=5s").settings();
     // Callers queue for 15 loads' time, and the last one may take two.
-    assertThat(DemoCommand.limit(settings)).isGreaterThan(Duration.ofSeconds(60 + 17 * 5));
+    assertThat(DemoCommand.timeout(settings)).isGreaterThan(Duration.ofSeconds(60 + 17 * 5));
   }
 }

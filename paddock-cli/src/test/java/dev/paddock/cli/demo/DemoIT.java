@@ -185,7 +185,7 @@ final class DemoIT {
   @Test
   void demo_expectationIsBroken_endsWithOne() throws Exception {
     Experiment wrong =
-        new OneQuestion(
+        new StampedeExperiment(
             "unprotected",
             Strategy.UNPROTECTED,
             "as ever",
@@ -214,13 +214,13 @@ final class DemoIT {
   @Test
   @Tag("full")
   void demo_experimentHangs_isGivenUpAsNotMetAndTheNextOneRuns() throws Exception {
-    Experiment hanging = new HeldForEver(Catalogue.all().get(0));
+    Experiment hanging = new HeldForEver(Experiments.all().get(0));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     int exitCode =
         DemoCommand.run(
             SETTINGS,
-            List.of(hanging, Catalogue.all().get(2)),
+            List.of(hanging, Experiments.all().get(2)),
             Duration.ofSeconds(20),
             true,
             false,
@@ -247,8 +247,8 @@ final class DemoIT {
     }
 
     @Override
-    public String expected(Settings settings) {
-      return like.expected(settings);
+    public String expectedOutcome(Settings settings) {
+      return like.expectedOutcome(settings);
     }
 
     @Override
@@ -257,10 +257,10 @@ final class DemoIT {
     }
 
     @Override
-    public Finding run(Stage stage) throws InterruptedException {
-      stage.loadsAreHeld();
-      stage.askOnce(Strategy.UNPROTECTED, stage.cell(name())).await();
-      return Finding.none("unreachable");
+    public RunResult run(ExperimentContext context) throws InterruptedException {
+      context.blockLoads();
+      context.readOnce(Strategy.UNPROTECTED, context.cacheSpec(name())).await();
+      return RunResult.aborted("unreachable");
     }
   }
 
@@ -276,7 +276,7 @@ final class DemoIT {
       try {
         BufferedWriter orders = worker.outputWriter(UTF_8);
         String uri = "redis://127.0.0.1:" + silent.getLocalPort();
-        orders.write(Json.write(new Order.Hello(0, uri, "test:", List.of(), false)) + "\n");
+        orders.write(Json.write(new Instruction.Init(0, uri, "test:", List.of(), false)) + "\n");
         orders.flush();
         try (Socket connection = silent.accept()) {
           orders.close();

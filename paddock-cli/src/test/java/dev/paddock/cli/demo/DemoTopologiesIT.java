@@ -60,7 +60,7 @@ final class DemoTopologiesIT {
   @EnumSource(names = {"REPLICAS", "SENTINEL", "CLUSTER"})
   void paddock_onServersOfTheDemo_withFaultsInMidLoad_comesOutAsExpected(Topology topology)
       throws Exception {
-    List<String> names = ofPaddock(Catalogue.on(topology));
+    List<String> names = ofPaddock(Experiments.supportedOn(topology));
     DemoJar.Run run = demo().run("--topology=" + topology.option(), only(names), "--json");
 
     assertAllMet(run, names);
@@ -119,7 +119,7 @@ final class DemoTopologiesIT {
                       + certificate.store()
                       + " -Djavax.net.ssl.trustStorePassword="
                       + SelfSignedCertificate.STORE_PASSWORD);
-      List<String> names = ofPaddock(Catalogue.on(null));
+      List<String> names = ofPaddock(Experiments.supportedOn(null));
       DemoJar.Run run =
           demo.run("--redis=rediss://:geheim@127.0.0.1:" + server.port(), only(names), "--json");
 

@@ -17,7 +17,7 @@ final class JournalTest {
 
   @Test
   void await_timeIsUp_saysWhatWasBeingDoneAndWhatToChange() {
-    journal.begin("the warm-up", Duration.ZERO);
+    journal.reset("the warm-up", Duration.ZERO);
     assertThatExceptionOfType(DemoException.class)
         .isThrownBy(() -> journal.await("answer for each caller", entries -> null))
         .withMessage(
@@ -27,9 +27,9 @@ final class JournalTest {
 
   @Test
   void goOn_reportsThatCame_areKept() throws InterruptedException {
-    journal.begin("the start", Duration.ZERO);
-    journal.add(0, new Report.Ready());
-    journal.goOn("the warm-up", Duration.ZERO);
+    journal.reset("the start", Duration.ZERO);
+    journal.add(0, new WorkerMessage.Ready());
+    journal.startPhase("the warm-up", Duration.ZERO);
     int count = journal.await("report", entries -> entries.isEmpty() ? null : entries.size());
     assertThat(count).isEqualTo(1);
   }
@@ -39,22 +39,22 @@ final class JournalTest {
     List<Journal.Entry> seen = new ArrayList<>();
     Journal watched = new Journal(seen::add);
 
-    watched.mark(1, "", "Killed", "SIGKILL");
-    watched.add(0, new Report.Ready());
-    journal.mark(1, "", "Killed", "SIGKILL");
+    watched.addToTimeline(1, "", "Killed", "SIGKILL");
+    watched.add(0, new WorkerMessage.Ready());
+    journal.addToTimeline(1, "", "Killed", "SIGKILL");
 
     assertThat(seen).hasSize(2);
-    assertThat(seen.get(0).report())
+    assertThat(seen.get(0).message())
         .isInstanceOfSatisfying(
-            Report.Mark.class, mark -> assertThat(mark.kind()).isEqualTo("Killed"));
-    assertThat(watched.entries()).containsExactly(new Journal.Entry(0, new Report.Ready()));
+            WorkerMessage.TimelineEvent.class, mark -> assertThat(mark.kind()).isEqualTo("Killed"));
+    assertThat(watched.entries()).containsExactly(new Journal.Entry(0, new WorkerMessage.Ready()));
     assertThat(journal.entries()).isEmpty();
   }
 
   @Test
   void begin_reportsThatCame_areForgotten() {
-    journal.add(0, new Report.Ready());
-    journal.begin("paddock-wait", Duration.ZERO);
+    journal.add(0, new WorkerMessage.Ready());
+    journal.reset("paddock-wait", Duration.ZERO);
     assertThat(journal.entries()).isEmpty();
   }
 }

@@ -13,7 +13,18 @@ import org.junit.jupiter.api.Test;
 final class JsonReportTest {
   private static Row row(boolean met) {
     return new Row(
-        "paddock-wait", 4, 200, 1, 1, 0, new Waits(1, 2, 3), 43L, "1 load", "1 load", met, null);
+        "paddock-wait",
+        4,
+        200,
+        1,
+        1,
+        0,
+        new WaitPercentiles(1, 2, 3),
+        43L,
+        "1 load",
+        "1 load",
+        met,
+        null);
   }
 
   @Test

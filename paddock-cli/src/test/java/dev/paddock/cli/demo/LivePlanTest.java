@@ -24,16 +24,17 @@ final class LivePlanTest {
 
   @Test
   void summary_eachExperiment_standsWithoutItsNeighbours() {
-    assertThat(Catalogue.all())
+    assertThat(Experiments.all())
         .extracting(Experiment::summary)
         .allSatisfy(text -> assertThat(text).doesNotContainPattern("\\b(above|below|the same)\\b"));
   }
 
   @Test
   void check_eachExperimentOnItsOwnServers_passes() {
-    for (Experiment each : Catalogue.all()) {
+    for (Experiment each : Experiments.all()) {
       for (Topology topology : each.topologies()) {
-        assertThatCode(() -> of(each.name(), topology.option()).check()).doesNotThrowAnyException();
+        assertThatCode(() -> of(each.name(), topology.option()).validate())
+            .doesNotThrowAnyException();
       }
     }
   }
@@ -49,7 +50,7 @@ final class LivePlanTest {
   void check_whatIsNotThere_isRefusedWithWhatIs(
       String experiment, String topology, String possible, String given) {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> of(experiment, topology).check())
+        .isThrownBy(() -> of(experiment, topology).validate())
         .withMessageContaining(possible)
         .withMessageContaining(given);
   }
@@ -78,7 +79,7 @@ final class LivePlanTest {
             null,
             null,
             null);
-    assertThatIllegalArgumentException().isThrownBy(plan::check).withMessage(message);
+    assertThatIllegalArgumentException().isThrownBy(plan::validate).withMessage(message);
   }
 
   @Test
@@ -91,10 +92,10 @@ final class LivePlanTest {
     LivePlan without = Json.read(plan + "}", LivePlan.class);
     LivePlan negative = Json.read(plan + ",\"sourceConnections\":-1}", LivePlan.class);
 
-    without.check();
+    without.validate();
     assertThat(without.toSettings().sourceConnections()).isZero();
     assertThatIllegalArgumentException()
-        .isThrownBy(negative::check)
+        .isThrownBy(negative::validate)
         .withMessage("source connections: must be from 0 to 200, is -1");
   }
 
@@ -105,7 +106,7 @@ final class LivePlanTest {
     "recipe,del,standalone,kill,RECIPE_PLAIN_DEL,KILL",
     "lock,del,cluster,none,PLAIN_DEL,NONE",
     "paddock,stale,sentinel,failover,PADDOCK_STALE,FAILOVER",
-    "paddock,give-up,standalone,clock-jump,PADDOCK_IMPATIENT,CLOCK_JUMP",
+    "paddock,give-up,standalone,clock-jump,PADDOCK_SHORT_WAIT,CLOCK_JUMP",
     "in-process,,standalone,invalidate,IN_PROCESS,INVALIDATE"
   })
   void free_choices_areWhatTheyAreCalled(
@@ -114,11 +115,11 @@ final class LivePlanTest {
       String topology,
       String fault,
       Strategy expected,
-      FreeRun.Fault harm) {
+      CustomExperiment.Fault harm) {
     LivePlan plan = free(strategy, option, topology, fault);
-    plan.check();
-    assertThat(plan.toExperiment()).isEqualTo(new FreeRun(expected, harm));
-    assertThat(plan.movesClock()).isEqualTo(harm == FreeRun.Fault.CLOCK_JUMP);
+    plan.validate();
+    assertThat(plan.toExperiment()).isEqualTo(new CustomExperiment(expected, harm));
+    assertThat(plan.movesClock()).isEqualTo(harm == CustomExperiment.Fault.CLOCK_JUMP);
   }
 
   @ParameterizedTest
@@ -136,7 +137,7 @@ final class LivePlanTest {
   void free_choicesThatDoNotGoTogether_areRefused(
       String strategy, String option, String topology, String fault, String message) {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> free(strategy, option, topology, fault).check())
+        .isThrownBy(() -> free(strategy, option, topology, fault).validate())
         .withMessageContaining(message);
   }
 }

@@ -14,18 +14,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 final class MessagesTest {
-  private static final Cell CELL = new Cell("cell", 150, 0, 500);
+  private static final CacheSpec CELL = new CacheSpec("cell", 150, 0, 500);
 
-  static Stream<Order> orders() {
+  static Stream<Instruction> orders() {
     return Stream.of(
-        new Order.Hello(3, "redis://:geheim@localhost", "prefix:", List.of(4711L, 4712L), true),
-        new Order.Outlive(List.of(4713L)),
-        new Order.Aggregation(200, true, false, true, false, 5),
-        new Order.LetGo(List.of(1_000_001L)),
-        new Order.InvalidationReturned(1_700_000_000_000_000L),
-        new Order.Run(
+        new Instruction.Init(
+            3, "redis://:geheim@localhost", "prefix:", List.of(4711L, 4712L), true),
+        new Instruction.UpdateServerPids(List.of(4713L)),
+        new Instruction.ConfigureSource(200, true, false, true, false, 5),
+        new Instruction.UnblockLoads(List.of(1_000_001L)),
+        new Instruction.InvalidationReturned(1_700_000_000_000_000L),
+        new Instruction.StartRound(
             1, Strategy.PADDOCK_STALE, CELL, 50, 1_700_000_000_000_000L, 3, true, 60_000, null),
-        new Order.Run(
+        new Instruction.StartRound(
             2,
             Strategy.PADDOCK_ASIDE,
             CELL,
@@ -34,52 +35,52 @@ final class MessagesTest {
             1,
             false,
             60_000,
-            new Order.Steady(5000, 11_000)),
-        new Order.EndLoad(1_000_001L, true),
-        new Order.Put(Strategy.PADDOCK_EARLY_REFRESH, CELL),
-        new Order.Stop(1),
-        new Order.Seed(Strategy.UNPROTECTED, CELL),
-        new Order.Invalidate(Strategy.PADDOCK_FRESH, CELL),
-        new Order.Peek(CELL),
-        new Order.Bye());
+            new Instruction.FixedRate(5000, 11_000)),
+        new Instruction.EndLoad(1_000_001L, true),
+        new Instruction.Put(Strategy.PADDOCK_EARLY_REFRESH, CELL),
+        new Instruction.StopRound(1),
+        new Instruction.Seed(Strategy.UNPROTECTED, CELL),
+        new Instruction.Invalidate(Strategy.PADDOCK_FRESH, CELL),
+        new Instruction.Peek(CELL),
+        new Instruction.Exit());
   }
 
-  static Stream<Report> reports() {
+  static Stream<WorkerMessage> reports() {
     return Stream.of(
-        new Report.Ready(),
-        new Report.LoadBegan("cell", 1_000_001, 1, 2),
-        new Report.LoadEnded("cell", 1_000_001, 3, true),
-        new Report.FillEnded("cell", "STORED"),
-        new Report.AllAsked(1),
-        new Report.BetweenCommands("cell"),
-        new Report.Answered(
+        new WorkerMessage.Ready(),
+        new WorkerMessage.LoadBegan("cell", 1_000_001, 1, 2),
+        new WorkerMessage.LoadEnded("cell", 1_000_001, 3, true),
+        new WorkerMessage.FillEnded("cell", "STORED"),
+        new WorkerMessage.ReadsStarted(1),
+        new WorkerMessage.LockedWithoutTtl("cell"),
+        new WorkerMessage.RoundEnded(
             1,
             List.of(
-                new Report.Answer(1, 2, 1_000_001, 1, null),
-                new Report.Answer(1, 2, 0, 0, "java.lang.IllegalStateException")),
+                new WorkerMessage.ReadResult(1, 2, 1_000_001, 1, null),
+                new WorkerMessage.ReadResult(1, 2, 0, 0, "java.lang.IllegalStateException")),
             Map.of("Hit", 3L),
             12),
-        new Report.Seeded("cell", 1_000_001),
-        new Report.Invalidated("cell", 1, 2),
-        new Report.Peeked("cell", 0),
-        new Report.Mark("cell", "FillEnded", 3, 1, 1_000_001, "STORED"),
-        new Report.Trouble("line one\nline two"),
-        new Report.Gone());
+        new WorkerMessage.Seeded("cell", 1_000_001),
+        new WorkerMessage.Invalidated("cell", 1, 2),
+        new WorkerMessage.StoredVersion("cell", 0),
+        new WorkerMessage.TimelineEvent("cell", "FillEnded", 3, 1, 1_000_001, "STORED"),
+        new WorkerMessage.Failed("line one\nline two"),
+        new WorkerMessage.Exited());
   }
 
   @ParameterizedTest
   @MethodSource("orders")
-  void order_writtenAndRead_isTheSameOnOneLine(Order order) {
-    String line = Json.write(order);
+  void order_writtenAndRead_isTheSameOnOneLine(Instruction instruction) {
+    String line = Json.write(instruction);
     assertThat(line).doesNotContain("\n");
-    assertThat(Json.read(line, Order.class)).isEqualTo(order);
+    assertThat(Json.read(line, Instruction.class)).isEqualTo(instruction);
   }
 
   @ParameterizedTest
   @MethodSource("reports")
-  void report_writtenAndRead_isTheSameOnOneLine(Report report) {
-    String line = Json.write(report);
+  void report_writtenAndRead_isTheSameOnOneLine(WorkerMessage message) {
+    String line = Json.write(message);
     assertThat(line).doesNotContain("\n");
-    assertThat(Json.read(line, Report.class)).isEqualTo(report);
+    assertThat(Json.read(line, WorkerMessage.class)).isEqualTo(message);
   }
 }

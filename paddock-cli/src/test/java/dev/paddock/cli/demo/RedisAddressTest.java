@@ -47,7 +47,7 @@ final class RedisAddressTest {
   void awaitOwn_noAnswerInTime_blamesTheMachineAndNoFirewall() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String uri = "redis://127.0.0.1:" + silent.getLocalPort();
-      assertThatThrownBy(() -> RedisAddress.awaitOwn(uri, Duration.ofSeconds(1)))
+      assertThatThrownBy(() -> RedisAddress.awaitLocalServer(uri, Duration.ofSeconds(1)))
           .isInstanceOf(DemoException.class)
           .hasMessage(
               "the demo's own Redis did not answer within 1 s: this machine is too busy;"

@@ -18,47 +18,47 @@ final class SteadyTrafficTest {
     return new Load(0, version, began, began, began + 10, false);
   }
 
-  private static Report.Answer value(long asked) {
-    return new Report.Answer(asked, asked + 1, 1, 0, null);
+  private static WorkerMessage.ReadResult value(long asked) {
+    return new WorkerMessage.ReadResult(asked, asked + 1, 1, 0, null);
   }
 
-  private static Report.Answer failure(long asked) {
-    return new Report.Answer(asked, asked + 1, 0, 0, "timeout");
+  private static WorkerMessage.ReadResult failure(long asked) {
+    return new WorkerMessage.ReadResult(asked, asked + 1, 0, 0, "timeout");
   }
 
   @Test
   void source_twoQueries_shareItsCapacityOnceTheStallIsOver() {
-    SaturatingSource source = new SaturatingSource(200, 1000, 500);
-    source.begin(load(1, 0));
-    source.begin(load(2, 0));
+    SaturatingSource database = new SaturatingSource(200, 1000, 500);
+    database.begin(load(1, 0));
+    database.begin(load(2, 0));
 
-    assertThat(source.advanceTo(898)).isEmpty();
-    assertThat(source.advanceTo(900))
-        .containsExactly(new Order.EndLoad(1, false), new Order.EndLoad(2, false));
+    assertThat(database.advanceTo(898)).isEmpty();
+    assertThat(database.advanceTo(900))
+        .containsExactly(new Instruction.EndLoad(1, false), new Instruction.EndLoad(2, false));
   }
 
   @Test
   void source_advancedLate_doesNoWorkAfterTheTimeout() {
-    SaturatingSource source = new SaturatingSource(200, 1000, 900);
-    source.begin(load(1, 0));
+    SaturatingSource database = new SaturatingSource(200, 1000, 900);
+    database.begin(load(1, 0));
 
-    assertThat(source.advanceTo(5000)).containsExactly(new Order.EndLoad(1, true));
+    assertThat(database.advanceTo(5000)).containsExactly(new Instruction.EndLoad(1, true));
   }
 
   @Test
   void source_afterAStall_staysDownUnderTrafficThatItOtherwiseSurvives() {
     assertThat(serve(0)).anyMatch(end -> !end.timedOut());
-    assertThat(serve(2000)).hasSizeGreaterThan(100).allMatch(Order.EndLoad::timedOut);
+    assertThat(serve(2000)).hasSizeGreaterThan(100).allMatch(Instruction.EndLoad::timedOut);
   }
 
   /** Starts a query every 100 ms for 20 s. */
-  private static List<Order.EndLoad> serve(long stallMillis) {
-    SaturatingSource source = new SaturatingSource(200_000, 1_000_000, stallMillis * 1000);
-    List<Order.EndLoad> ends = new ArrayList<>();
+  private static List<Instruction.EndLoad> serve(long stallMillis) {
+    SaturatingSource database = new SaturatingSource(200_000, 1_000_000, stallMillis * 1000);
+    List<Instruction.EndLoad> ends = new ArrayList<>();
     for (long now = 0; now < 20_000_000; now += 10_000) {
-      ends.addAll(source.advanceTo(now));
+      ends.addAll(database.advanceTo(now));
       if (now % 100_000 == 0) {
-        source.begin(load(now, now));
+        database.begin(load(now, now));
       }
     }
     return ends;
@@ -67,16 +67,16 @@ final class SteadyTrafficTest {
   @Test
   void earlyRefresh_isMetOnlyIfNobodyWaitsThroughSeveralExpiries() {
     EarlyRefresh early = new EarlyRefresh(false);
-    List<Report.Answer> answers = List.of(value(0));
+    List<WorkerMessage.ReadResult> readResults = List.of(value(0));
     List<Load> overlapping = List.of(load(1, 100), load(2, 105), load(3, 300));
 
-    assertThat(early.judge(THREE, answers, 0).met()).isTrue();
-    assertThat(early.judge(THREE, answers, 1).met()).isFalse();
-    assertThat(early.judge(THREE.subList(0, 2), answers, 0).met()).isFalse();
-    assertThat(early.judge(overlapping, answers, 0).met()).isFalse();
-    assertThat(early.judge(THREE, List.of(failure(0)), 0).met()).isFalse();
-    assertThat(new EarlyRefresh(true).judge(THREE, answers, 3).met()).isTrue();
-    assertThat(new EarlyRefresh(true).judge(THREE, answers, 0).met()).isFalse();
+    assertThat(early.evaluate(THREE, readResults, 0).met()).isTrue();
+    assertThat(early.evaluate(THREE, readResults, 1).met()).isFalse();
+    assertThat(early.evaluate(THREE.subList(0, 2), readResults, 0).met()).isFalse();
+    assertThat(early.evaluate(overlapping, readResults, 0).met()).isFalse();
+    assertThat(early.evaluate(THREE, List.of(failure(0)), 0).met()).isFalse();
+    assertThat(new EarlyRefresh(true).evaluate(THREE, readResults, 3).met()).isTrue();
+    assertThat(new EarlyRefresh(true).evaluate(THREE, readResults, 0).met()).isFalse();
   }
 
   @Test
@@ -88,7 +88,7 @@ final class SteadyTrafficTest {
     assertThat(isMet(true, failure(150), value(160))).isFalse();
   }
 
-  private static boolean isMet(boolean control, Report.Answer... answers) {
-    return new Overload(control).judge(THREE, List.of(answers), 100, 200).met();
+  private static boolean isMet(boolean control, WorkerMessage.ReadResult... readResults) {
+    return new Overload(control).evaluate(THREE, List.of(readResults), 100, 200).met();
   }
 }

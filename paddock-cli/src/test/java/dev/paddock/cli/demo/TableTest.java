@@ -13,8 +13,8 @@ final class TableTest {
   private static final Settings SETTINGS =
       new Settings(4, 50, 200, 150, 1, null, Topology.STANDALONE, 0);
 
-  private static final ColdStartFigures SLOW =
-      new ColdStartFigures(600, 75, 91, null, ColdStartFigures.THROUGHPUT_TARGET);
+  private static final ColdStartStats SLOW =
+      new ColdStartStats(600, 75, 91, null, ColdStartStats.THROUGHPUT_TARGET);
 
   private static Row row(String name, boolean met) {
     return new Row(
@@ -24,7 +24,7 @@ final class TableTest {
         198,
         197,
         96,
-        new Waits(3, 25, 1041),
+        new WaitPercentiles(3, 25, 1041),
         400L,
         "about as many loads as callers: 160 or more",
         "198 loads for 200 callers",
@@ -41,12 +41,12 @@ final class TableTest {
         java.util.Arrays.stream(rows)
             .map(
                 row ->
-                    Catalogue.all().stream()
+                    Experiments.all().stream()
                         .filter(e -> e.name().equals(row.name()))
                         .findFirst()
                         .orElseThrow())
             .toList();
-    return Table.draw(SETTINGS, "7.0.15", experiments, List.of(rows), verbose);
+    return Table.render(SETTINGS, "7.0.15", experiments, List.of(rows), verbose);
   }
 
   @Test
@@ -64,7 +64,7 @@ final class TableTest {
   @Test
   void table_allExperiments_isNoWiderThan100Columns() {
     Row[] rows =
-        Catalogue.all().stream()
+        Experiments.all().stream()
             .map(
                 experiment ->
                     new Row(
@@ -74,9 +74,9 @@ final class TableTest {
                         16000,
                         1600,
                         16000,
-                        new Waits(60000, 60000, 60000),
+                        new WaitPercentiles(60000, 60000, 60000),
                         999_999L,
-                        experiment.expected(
+                        experiment.expectedOutcome(
                             new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0)),
                         "after 60 s: still no " + "x".repeat(200),
                         true,
@@ -124,7 +124,19 @@ final class TableTest {
   @Test
   void table_coldStartMissesItsTarget_saysSoInTheRowAndBelow() {
     Row row =
-        new Row("cold-start", 8, 400, 4000, 16, 0, new Waits(1, 2, 3), null, "", "", true, SLOW);
+        new Row(
+            "cold-start",
+            8,
+            400,
+            4000,
+            16,
+            0,
+            new WaitPercentiles(1, 2, 3),
+            null,
+            "",
+            "",
+            true,
+            SLOW);
     assertThat(draw(row))
         .containsPattern("\ncold-start +8 +4000 +16 +600 \\(75 %\\) +91 % +3 +- slow\n")
         .contains("A load takes 20 ms", "MISSED by cold-start with 8 processes: 80 % of the 800")

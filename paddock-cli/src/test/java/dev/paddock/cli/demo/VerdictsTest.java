@@ -4,9 +4,9 @@
  */
 package dev.paddock.cli.demo;
 
-import static dev.paddock.cli.demo.Verdicts.NextLoad.BESIDE;
-import static dev.paddock.cli.demo.Verdicts.NextLoad.IN_TIME;
-import static dev.paddock.cli.demo.Verdicts.NextLoad.TOO_SOON;
+import static dev.paddock.cli.demo.Verdicts.RetryTiming.AFTER_BACKOFF;
+import static dev.paddock.cli.demo.Verdicts.RetryTiming.DURING_BACKOFF;
+import static dev.paddock.cli.demo.Verdicts.RetryTiming.OVERLAPPING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.FenceOutcome;
@@ -22,12 +22,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class VerdictsTest {
   private static final long LEASE = 150;
 
-  private static List<Report.Answer> answers(int number) {
-    return Collections.nCopies(number, new Report.Answer(0, 1, 7, 1, null));
+  private static List<WorkerMessage.ReadResult> answers(int number) {
+    return Collections.nCopies(number, new WorkerMessage.ReadResult(0, 1, 7, 1, null));
   }
 
-  private static List<Report.Answer> failures(int number, String error) {
-    return Collections.nCopies(number, new Report.Answer(0, 1, 0, 0, error));
+  private static List<WorkerMessage.ReadResult> failures(int number, String error) {
+    return Collections.nCopies(number, new WorkerMessage.ReadResult(0, 1, 0, 0, error));
   }
 
   /** Loads of 200 ms each that were granted at the given milliseconds. */
@@ -48,7 +48,7 @@ final class VerdictsTest {
     assertThat(Verdicts.unprotected(200, 200).met()).isTrue();
     assertThat(Verdicts.unprotected(200, 160).met()).isTrue();
     assertThat(Verdicts.unprotected(200, 159).met()).isFalse();
-    assertThat(Verdicts.unprotectedLoads(11)).isEqualTo(9);
+    assertThat(Verdicts.minUnprotectedLoads(11)).isEqualTo(9);
   }
 
   @Test
@@ -78,16 +78,16 @@ final class VerdictsTest {
 
   @Test
   void locksOnePerLease_askedToBegun_countsWholeLeases() {
-    assertThat(Verdicts.locksOnePerLease(granted(0, 150, 300), LEASE)).isEqualTo(3);
-    assertThat(Verdicts.locksOnePerLease(granted(0, 299), LEASE)).isEqualTo(2);
-    assertThat(Verdicts.locksOnePerLease(List.of(), LEASE)).isZero();
+    assertThat(Verdicts.maxLockGrants(granted(0, 150, 300), LEASE)).isEqualTo(3);
+    assertThat(Verdicts.maxLockGrants(granted(0, 299), LEASE)).isEqualTo(2);
+    assertThat(Verdicts.maxLockGrants(List.of(), LEASE)).isZero();
   }
 
   @Test
   void overlapOnePerLease_longestLoad_countsLeasesInIt() {
-    assertThat(Verdicts.overlapOnePerLease(granted(0), LEASE)).isEqualTo(2);
-    assertThat(Verdicts.overlapOnePerLease(granted(0), 201)).isEqualTo(1);
-    assertThat(Verdicts.overlapOnePerLease(granted(0), 100)).isEqualTo(3);
+    assertThat(Verdicts.maxConcurrentHolders(granted(0), LEASE)).isEqualTo(2);
+    assertThat(Verdicts.maxConcurrentHolders(granted(0), 201)).isEqualTo(1);
+    assertThat(Verdicts.maxConcurrentHolders(granted(0), 100)).isEqualTo(3);
   }
 
   @Test
@@ -195,7 +195,7 @@ final class VerdictsTest {
                 new Load(
                     0,
                     load.version(),
-                    load.askedMicros(),
+                    load.requestedMicros(),
                     load.beganMicros(),
                     load.endedMicros(),
                     true))
@@ -204,13 +204,14 @@ final class VerdictsTest {
 
   @Test
   void nextLoads_afterLoadsThatFailed_tellsWhenTheyBegan() {
-    assertThat(Verdicts.nextLoads(failing(0, 700, 1500), 500)).containsExactly(IN_TIME);
-    assertThat(Verdicts.nextLoads(failing(0, 698), 500)).containsExactly(IN_TIME);
-    assertThat(Verdicts.nextLoads(failing(0, 697), 500)).containsExactly(TOO_SOON);
-    assertThat(Verdicts.nextLoads(failing(0, 199), 500)).containsExactly(BESIDE);
-    assertThat(Verdicts.nextLoads(failing(0, 700, 1300), 500)).containsExactly(IN_TIME, TOO_SOON);
-    assertThat(Verdicts.nextLoads(granted(0, 10), 500)).isEmpty();
-    assertThat(Verdicts.nextLoads(List.of(), 500)).isEmpty();
+    assertThat(Verdicts.retryTimings(failing(0, 700, 1500), 500)).containsExactly(AFTER_BACKOFF);
+    assertThat(Verdicts.retryTimings(failing(0, 698), 500)).containsExactly(AFTER_BACKOFF);
+    assertThat(Verdicts.retryTimings(failing(0, 697), 500)).containsExactly(DURING_BACKOFF);
+    assertThat(Verdicts.retryTimings(failing(0, 199), 500)).containsExactly(OVERLAPPING);
+    assertThat(Verdicts.retryTimings(failing(0, 700, 1300), 500))
+        .containsExactly(AFTER_BACKOFF, DURING_BACKOFF);
+    assertThat(Verdicts.retryTimings(granted(0, 10), 500)).isEmpty();
+    assertThat(Verdicts.retryTimings(List.of(), 500)).isEmpty();
   }
 
   @Test
@@ -225,7 +226,7 @@ final class VerdictsTest {
 
   @Test
   void paddockFailing_anyPartWrong_isNotMet() {
-    List<Report.Answer> clear = failures(200, LOAD_FAILED);
+    List<WorkerMessage.ReadResult> clear = failures(200, LOAD_FAILED);
     assertThat(failingVerdict(failures(200, "java.lang.Error"), 6, 6, 400, failing(0)).met())
         .isFalse();
     assertThat(failingVerdict(failures(199, LOAD_FAILED), 6, 6, 400, failing(0)).met()).isFalse();
@@ -265,14 +266,14 @@ final class VerdictsTest {
   private static final String LOAD_FAILED = "dev.paddock.LoadFailedException";
 
   private static Verdict failingVerdict(
-      List<Report.Answer> cold, int asked, int stale, int recovered, List<Load> loads) {
+      List<WorkerMessage.ReadResult> cold, int asked, int stale, int recovered, List<Load> loads) {
     return Verdicts.paddockFailing(200, cold, asked, stale, recovered, List.of(loads), 500);
   }
 
   @Test
   void excusable_oneLoadTooManyAndNothingElse_isTrue() {
     List<String> fills = List.of("INVALIDATED", "STORED", "STORED_LATE");
-    List<Report.Answer> clear = failures(200, LOAD_FAILED);
+    List<WorkerMessage.ReadResult> clear = failures(200, LOAD_FAILED);
     assertThat(
             List.of(
                 Verdicts.paddockWait(200, 2, answers(200), 3),
@@ -286,7 +287,7 @@ final class VerdictsTest {
         .allSatisfy(
             verdict -> {
               assertThat(verdict.met()).isFalse();
-              assertThat(verdict.excusable()).isTrue();
+              assertThat(verdict.explainedByStall()).isTrue();
             });
   }
 
@@ -300,19 +301,19 @@ final class VerdictsTest {
         .allSatisfy(
             verdict -> {
               assertThat(verdict.met()).isFalse();
-              assertThat(verdict.excusable()).isTrue();
+              assertThat(verdict.explainedByStall()).isTrue();
             });
-    assertThat(Verdicts.inProcess(4, 5, 2).excusable()).isFalse();
+    assertThat(Verdicts.inProcess(4, 5, 2).explainedByStall()).isFalse();
   }
 
   @Test
   void heldUp_runsThatDoNotCount_areToldInPlainWords() {
-    Finding finding = Finding.none("2 loads");
-    assertThat(finding.with(Verdicts.heldUpBefore(2)).verdict().observed())
+    RunResult runResult = RunResult.aborted("2 loads");
+    assertThat(runResult.with(Verdicts.retriedRemark(2)).verdict().observed())
         .isEqualTo("2 loads (run 2; the first does not count, as the machine was too busy)");
-    assertThat(finding.with(Verdicts.heldUpBefore(3)).verdict().observed())
+    assertThat(runResult.with(Verdicts.retriedRemark(3)).verdict().observed())
         .isEqualTo("2 loads (run 3; those before do not count, as the machine was too busy)");
-    assertThat(finding.with(Verdicts.allHeldUp(5, 90)).verdict().observed())
+    assertThat(runResult.with(Verdicts.inconclusiveRemark(5, 90)).verdict().observed())
         .isEqualTo(
             "2 loads (inconclusive, the machine is too busy: a process stalled in each of 5 runs, in"
                 + " the last for 90 ms)");
@@ -321,7 +322,7 @@ final class VerdictsTest {
   @Test
   void excusable_anythingElseIsWrong_isFalse() {
     List<String> fills = List.of("INVALIDATED", "STORED", "STORED_LATE");
-    List<Report.Answer> clear = failures(200, LOAD_FAILED);
+    List<WorkerMessage.ReadResult> clear = failures(200, LOAD_FAILED);
     assertThat(
             List.of(
                 Verdicts.paddockWait(200, 2, answers(199), 3),
@@ -341,7 +342,7 @@ final class VerdictsTest {
         .allSatisfy(
             verdict -> {
               assertThat(verdict.met()).isFalse();
-              assertThat(verdict.excusable()).isFalse();
+              assertThat(verdict.explainedByStall()).isFalse();
             });
   }
 
@@ -379,44 +380,49 @@ final class VerdictsTest {
 
   @Test
   void lostMinority_asExpected_isMet() {
-    assertThat(Verdicts.lostMinority(true, LeaseOutcome.RELEASED, 7, 9, 1000, 5000).met()).isTrue();
+    assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.RELEASED, 7, 9, 1000, 5000).met())
+        .isTrue();
   }
 
   @Test
   void lostMinority_lostOrSmallerTokenOrGrantedOrRefusedLate_isNotMet() {
-    assertThat(Verdicts.lostMinority(false, LeaseOutcome.RELEASED, 7, 9, 1000, 5000).met())
+    assertThat(Verdicts.redlockServerLoss(false, LeaseOutcome.RELEASED, 7, 9, 1000, 5000).met())
         .isFalse();
-    assertThat(Verdicts.lostMinority(true, LeaseOutcome.EXPIRED, 7, 9, 1000, 5000).met()).isFalse();
-    assertThat(Verdicts.lostMinority(true, LeaseOutcome.RELEASED, 9, 7, 1000, 5000).met())
+    assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.EXPIRED, 7, 9, 1000, 5000).met())
         .isFalse();
-    assertThat(Verdicts.lostMinority(true, LeaseOutcome.RELEASED, 7, 9, -1, 5000).met()).isFalse();
-    assertThat(Verdicts.lostMinority(true, LeaseOutcome.RELEASED, 7, 9, 5001, 5000).met())
+    assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.RELEASED, 9, 7, 1000, 5000).met())
+        .isFalse();
+    assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.RELEASED, 7, 9, -1, 5000).met())
+        .isFalse();
+    assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.RELEASED, 7, 9, 5001, 5000).met())
         .isFalse();
   }
 
   @Test
   void free_moreLoadsThanAllowed_isNotMetAndMayBeOfALostLease() {
-    List<Report.Answer> answers = List.of(new Report.Answer(1, 2, 7, 1, null));
-    assertThat(Verdicts.free(1, 1, answers, "later", 0))
+    List<WorkerMessage.ReadResult> readResults =
+        List.of(new WorkerMessage.ReadResult(1, 2, 7, 1, null));
+    assertThat(Verdicts.custom(1, 1, readResults, "later", 0))
         .isEqualTo(new Verdict(true, false, "1 load; 1 of 1 answered; 0 too old"));
-    assertThat(Verdicts.free(2, 1, answers, "later", 0))
+    assertThat(Verdicts.custom(2, 1, readResults, "later", 0))
         .isEqualTo(new Verdict(false, true, "2 loads; 1 of 1 answered; 0 too old"));
   }
 
   @Test
   void free_callerWithoutAnswer_isMetOnlyIfToldWhenToRetry() {
-    List<Report.Answer> answers = List.of(new Report.Answer(1, 2, 0, 0, "later"));
-    assertThat(Verdicts.free(1, 1, answers, "later", 0).met()).isTrue();
-    assertThat(Verdicts.free(1, 1, answers, "other", 0).met()).isFalse();
-    assertThat(Verdicts.free(1, 1, answers, "later", 1).met()).isFalse();
+    List<WorkerMessage.ReadResult> readResults =
+        List.of(new WorkerMessage.ReadResult(1, 2, 0, 0, "later"));
+    assertThat(Verdicts.custom(1, 1, readResults, "later", 0).met()).isTrue();
+    assertThat(Verdicts.custom(1, 1, readResults, "other", 0).met()).isFalse();
+    assertThat(Verdicts.custom(1, 1, readResults, "later", 1).met()).isFalse();
   }
 
   @Test
   void freeLock_twoAtOnce_isNotMet() {
     Load first = new Load(0, 1, 0, 0, 100, false);
-    assertThat(Verdicts.freeLock(List.of(first, new Load(1, 2, 100, 100, 200, false))).met())
+    assertThat(Verdicts.customLock(List.of(first, new Load(1, 2, 100, 100, 200, false))).met())
         .isTrue();
-    assertThat(Verdicts.freeLock(List.of(first, new Load(1, 2, 99, 99, 200, false))).met())
+    assertThat(Verdicts.customLock(List.of(first, new Load(1, 2, 99, 99, 200, false))).met())
         .isFalse();
   }
 

@@ -19,7 +19,7 @@ final class WarmUpTest {
       new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0);
 
   private static List<Experiment> named(String... names) {
-    return Catalogue.all().stream()
+    return Experiments.all().stream()
         .filter(experiment -> List.of(names).contains(experiment.name()))
         .toList();
   }
@@ -53,7 +53,7 @@ final class WarmUpTest {
 
   @Test
   void of_all_isEachKindOnce() {
-    assertThat(WarmUp.of(Catalogue.all(), LARGEST))
+    assertThat(WarmUp.of(Experiments.all(), LARGEST))
         .extracting(WarmUp::strategy)
         .containsExactlyInAnyOrder(
             Strategy.UNPROTECTED,
@@ -74,12 +74,12 @@ final class WarmUpTest {
     assertThat(locks).hasSize(2);
     assertThat(locks.get(1)).isEqualTo(locks.get(0));
     assertThat(locks.get(1).callers()).isBetween(1, 5);
-    assertThat(locks.get(1).patienceMillis()).isBetween(1L, 1000L);
+    assertThat(locks.get(1).timeoutMillis()).isBetween(1L, 1000L);
   }
 
   @Test
   void of_paddock_hasAllCallers() {
     assertThat(WarmUp.of(named("paddock-wait"), LARGEST))
-        .containsExactly(new WarmUp(Strategy.PADDOCK_FRESH, 200, WarmUp.NO_HURRY_MILLIS));
+        .containsExactly(new WarmUp(Strategy.PADDOCK_FRESH, 200, WarmUp.LONG_TIMEOUT_MILLIS));
   }
 }

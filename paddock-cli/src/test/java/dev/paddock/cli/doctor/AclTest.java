@@ -23,7 +23,7 @@ final class AclTest {
             .replace("\\|", "|")
             .lines()
             .toList();
-    assertThat(lines).contains("| common | always | `" + Feature.COMMON + "` |");
+    assertThat(lines).contains("| common | always | `" + Feature.COMMON_RULES + "` |");
     for (Feature feature : Feature.values()) {
       assertThat(lines)
           .as(feature.option())

@@ -191,8 +191,8 @@ final class DoctorIT {
             .atMost(LIMIT)
             .until(
                 () ->
-                    NodeFacts.Replica.parse(
-                                NodeFacts.parse(
+                    ServerInfo.Replica.parse(
+                                ServerInfo.parse(
                                         servers.primary().console().text("INFO", "replication"))
                                     .getOrDefault("slave0", ""))
                             .lagSeconds()

@@ -68,14 +68,14 @@ final class LabPageIT {
   }
 
   private static Run runA(String settings) throws Exception {
-    browser.look(1280, 900, 1, false);
+    browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#" + settings);
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
     browser.evaluate("document.querySelector('#side-a button.run').click()");
     browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
     String id = (String) browser.evaluate("paddockLab.sides.a.runId");
     assertThat(id).describedAs(text("#side-a .status")).isNotNull();
-    return Objects.requireNonNull(server.run(Objects.requireNonNull(id)));
+    return Objects.requireNonNull(server.findRun(Objects.requireNonNull(id)));
   }
 
   private static String text(String selector) throws IOException, InterruptedException {
@@ -171,7 +171,7 @@ final class LabPageIT {
     assertThat(count(counts, "invalidated")).isEqualTo(told(marks, "Invalidated"));
     assertThat(browser.evaluate("document.querySelectorAll('#side-a .lanes canvas').length"))
         .isEqualTo(1);
-    assertThat(browser.complaints()).isEmpty();
+    assertThat(browser.pageErrors()).isEmpty();
   }
 
   private static String sign(@Nullable Object outcome) {
@@ -198,7 +198,7 @@ final class LabPageIT {
   /** All that the page offers, on one server where that will do. */
   @SuppressWarnings("unchecked") // JSON objects are maps by name
   static Stream<Arguments> experiments() {
-    return ((List<Map<String, Object>>) Json.read(LiveDemo.catalogue(), List.class))
+    return ((List<Map<String, Object>>) Json.read(LiveDemo.experimentsJson(), List.class))
         .stream()
             .map(
                 each ->
@@ -295,7 +295,7 @@ final class LabPageIT {
   @Tag("full")
   @Test
   void page_sameScales_holdForTheQueriesToTheSourceToo() throws Exception {
-    browser.look(1280, 900, 1, false);
+    browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=unprotected&b=paddock-wait&pb=2&cb=10" + SMALL + "&run=1");
     browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
     String alike =
@@ -311,7 +311,7 @@ final class LabPageIT {
   @Tag("full")
   @Test
   void toolPicture_showsWhatTheToolsPrintInTheirColours() throws Exception {
-    browser.open(ToolPicture.page());
+    browser.open(TerminalScreenshot.page());
 
     assertThat(text("pre"))
         .contains("nightly-report: held by", "posts:42: fresh", "outdated by its tag news")
@@ -322,7 +322,7 @@ final class LabPageIT {
   @Tag("full")
   @Test
   void page_stoppedWhileTheFirstRuns_saysSoOnBothSides() throws Exception {
-    browser.look(1280, 900, 1, false);
+    browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=redlock&b=paddock-wait" + SMALL);
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
     browser.evaluate("document.getElementById('both').click()");
@@ -355,7 +355,7 @@ final class LabPageIT {
   @Tag("full")
   @Test
   void page_refusedPlan_saysWhy() throws Exception {
-    browser.look(1280, 900, 1, false);
+    browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
     browser.evaluate("document.querySelector('#side-a button.run').click()");
@@ -363,14 +363,14 @@ final class LabPageIT {
     assertThat(text("#side-a .status"))
         .startsWith("Not run. fault: failover needs the Paddock strategy");
     // That the request was refused is itself an error to the browser.
-    browser.forgetComplaints();
+    browser.clearPageErrors();
   }
 
   @Tag("full")
   @Test
   void page_narrow_doesNotScrollSidewaysAndKeysGoFromSignToSign() throws Exception {
     Run run = runA("a=paddock-wait" + SMALL);
-    browser.look(390, 844, 2, true);
+    browser.setViewport(390, 844, 2, true);
     browser.awaitTrue("document.querySelector('#side-a .lanes canvas').clientWidth <= 390", LIMIT);
 
     assertThat(browser.evaluate("document.documentElement.scrollWidth <= 390")).isEqualTo(true);

@@ -18,7 +18,7 @@ final class RunTest {
             new LivePlan(
                 "paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null, null));
     run.cancel();
-    run.tell("{\"t\":\"row\"}");
+    run.publish("{\"t\":\"row\"}");
     assertThat(run.lines()).containsExactly("{\"t\":\"stopped\"}", "{\"t\":\"end\"}");
   }
 }

@@ -63,8 +63,8 @@ final class LeaseToolIT {
       String at = "--redis=" + server.uri();
       Ran free = lease("show", "nightly", at);
       assertThat(free.out()).contains("nightly: free", "no waiters");
-      assertThat(free.exitCode()).isEqualTo(ExitCodes.NO);
-      assertThat(lease("list", at).exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(free.exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
+      assertThat(lease("list", at).exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
 
       Lease lease = held(lock, "nightly");
       Ran shown = lease("show", "nightly", at);
@@ -90,7 +90,7 @@ final class LeaseToolIT {
       String stranger = "0".repeat(32);
       Ran refused = lease("release", "nightly", at, "--owner", stranger);
       assertThat(refused.out()).contains("not released, it is not held by " + stranger);
-      assertThat(refused.exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(refused.exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
       assertThat(report("show", "nightly", at, "--json").nodes().get(0).owner()).isEqualTo(owner);
 
       Ran released = lease("release", "nightly", at, "--owner", owner);
@@ -156,9 +156,9 @@ final class LeaseToolIT {
       Ran released = lease("release", "stuck", at, "--force", "--yes", "--json");
       assertThat(released.exitCode()).isZero();
       assertThat(Json.read(released.out(), LeaseReleaseCommand.Report.class).released()).hasSize(1);
-      assertThat(lease("show", "stuck", at).exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(lease("show", "stuck", at).exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
       assertThat(lease("release", "stuck", at, "--force", "--yes").exitCode())
-          .isEqualTo(ExitCodes.NO);
+          .isEqualTo(ExitCodes.NEGATIVE_RESULT);
     }
   }
 
@@ -321,7 +321,7 @@ final class LeaseToolIT {
       assertThat(onGroup(before, "bootstrap", "--new-servers").out()).contains("3 of 3");
       long token = nextToken(before);
       c.console().command("FLUSHALL");
-      assertThat(onGroup(before, "status").exitCode()).isEqualTo(ExitCodes.NO);
+      assertThat(onGroup(before, "status").exitCode()).isEqualTo(ExitCodes.NEGATIVE_RESULT);
 
       assertThat(onGroup(after, "bootstrap", "--new-servers").exitCode())
           .isEqualTo(ExitCodes.UNREACHABLE);

@@ -16,8 +16,8 @@ final class ChecksTest {
     return TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
-  private static FreshnessCheck.Read read(long begun, long version) {
-    return new FreshnessCheck.Read("0", 1, ms(begun), ms(begun + 5), version);
+  private static FreshnessCheck.Read read(long startNanos, long version) {
+    return new FreshnessCheck.Read("0", 1, ms(startNanos), ms(startNanos + 5), version);
   }
 
   private static final List<FreshnessCheck.Invalidation> TO_SEVEN =
@@ -27,7 +27,7 @@ final class ChecksTest {
 
   @Test
   void freshness_oldValueAfterTheInvalidationReturned_isAViolation() {
-    assertThat(FreshnessCheck.judge(read(121, 6), TO_SEVEN, List.of()))
+    assertThat(FreshnessCheck.check(read(121, 6), TO_SEVEN, List.of()))
         .singleElement()
         .satisfies(
             found -> {
@@ -38,40 +38,43 @@ final class ChecksTest {
 
   @Test
   void freshness_readThatBeganBefore_orIsNewEnough_isInOrder() {
-    assertThat(FreshnessCheck.judge(read(119, 6), TO_SEVEN, List.of())).isEmpty();
-    assertThat(FreshnessCheck.judge(read(121, 7), TO_SEVEN, List.of())).isEmpty();
-    assertThat(FreshnessCheck.judge(read(121, 8), TO_SEVEN, List.of())).isEmpty();
-    assertThat(FreshnessCheck.judge(read(119, 5), TO_SEVEN, List.of())).hasSize(1);
+    assertThat(FreshnessCheck.check(read(119, 6), TO_SEVEN, List.of())).isEmpty();
+    assertThat(FreshnessCheck.check(read(121, 7), TO_SEVEN, List.of())).isEmpty();
+    assertThat(FreshnessCheck.check(read(121, 8), TO_SEVEN, List.of())).isEmpty();
+    assertThat(FreshnessCheck.check(read(119, 5), TO_SEVEN, List.of())).hasSize(1);
   }
 
   @Test
   void freshness_serverMayHaveForgotten_isNotJudged() {
-    assertThat(FreshnessCheck.judge(read(500, 6), TO_SEVEN, List.of(new Span(ms(200), ms(300)))))
+    assertThat(
+            FreshnessCheck.check(read(500, 6), TO_SEVEN, List.of(new Interval(ms(200), ms(300)))))
         .isEmpty();
-    assertThat(FreshnessCheck.judge(read(500, 6), TO_SEVEN, List.of(new Span(ms(600), ms(700)))))
+    assertThat(
+            FreshnessCheck.check(read(500, 6), TO_SEVEN, List.of(new Interval(ms(600), ms(700)))))
         .hasSize(1);
   }
 
   @Test
   void wait_beyondItsCap_isAViolationUnlessTheProcessStoodStill() {
-    long cap = Terms.CALL_MAX.toMillis();
+    long cap = Parameters.MAX_CALL_TIME.toMillis();
 
-    assertThat(WaitCheck.judge("0", 1, 0, ms(cap), List.of())).isNull();
-    assertThat(WaitCheck.judge("0", 1, 0, ms(cap + 1), List.of())).isNotNull();
-    assertThat(WaitCheck.judge("0", 1, 0, ms(cap + 1), List.of(new Span(ms(-50), ms(1))))).isNull();
-    assertThat(WaitCheck.judge("0", 1, 0, ms(cap + 100), List.of(new Span(ms(10), ms(60)))))
+    assertThat(WaitCheck.check("0", 1, 0, ms(cap), List.of())).isNull();
+    assertThat(WaitCheck.check("0", 1, 0, ms(cap + 1), List.of())).isNotNull();
+    assertThat(WaitCheck.check("0", 1, 0, ms(cap + 1), List.of(new Interval(ms(-50), ms(1)))))
+        .isNull();
+    assertThat(WaitCheck.check("0", 1, 0, ms(cap + 100), List.of(new Interval(ms(10), ms(60)))))
         .isNotNull();
   }
 
   @Test
   void anchor_missedAfterItWasStored_isAViolationUnlessServersMayHaveForgotten() {
-    List<Span> puts = List.of(new Span(ms(0), ms(10)));
-    List<Span> misses = List.of(new Span(ms(1000), ms(1001)));
+    List<Interval> puts = List.of(new Interval(ms(0), ms(10)));
+    List<Interval> misses = List.of(new Interval(ms(1000), ms(1001)));
 
-    assertThat(AnchorCheck.judge(puts, misses, List.of())).hasSize(1);
-    assertThat(AnchorCheck.judge(puts, misses, List.of(new Span(ms(500), ms(600))))).isEmpty();
-    assertThat(AnchorCheck.judge(List.of(), misses, List.of())).isEmpty();
-    assertThat(AnchorCheck.judge(List.of(new Span(ms(1002), ms(1003))), misses, List.of()))
+    assertThat(CanaryCheck.check(puts, misses, List.of())).hasSize(1);
+    assertThat(CanaryCheck.check(puts, misses, List.of(new Interval(ms(500), ms(600))))).isEmpty();
+    assertThat(CanaryCheck.check(List.of(), misses, List.of())).isEmpty();
+    assertThat(CanaryCheck.check(List.of(new Interval(ms(1002), ms(1003))), misses, List.of()))
         .isEmpty();
   }
 
@@ -83,9 +86,9 @@ final class ChecksTest {
             new RegisterCheck.Update(12, 2, 2),
             new RegisterCheck.Update(11, 2, 3));
 
-    assertThat(RegisterCheck.lost(updates, 2)).isEqualTo(1);
-    assertThat(RegisterCheck.judge(0, updates, 2))
-        .extracting(Violation::what)
+    assertThat(RegisterCheck.countLost(updates, 2)).isEqualTo(1);
+    assertThat(RegisterCheck.check(0, updates, 2))
+        .extracting(Violation::description)
         .anySatisfy(what -> assertThat(what).contains("lost updates"))
         .anySatisfy(what -> assertThat(what).contains("smaller token"));
   }
@@ -95,10 +98,10 @@ final class ChecksTest {
     List<RegisterCheck.Update> updates =
         List.of(new RegisterCheck.Update(10, 1, 1), new RegisterCheck.Update(11, 2, 2));
 
-    assertThat(RegisterCheck.lost(updates, 2)).isZero();
-    assertThat(RegisterCheck.lost(updates, RegisterCheck.UNKNOWN)).isZero();
-    assertThat(RegisterCheck.lost(updates, 1)).isEqualTo(1);
-    assertThat(RegisterCheck.judge(0, updates, 2)).isEmpty();
+    assertThat(RegisterCheck.countLost(updates, 2)).isZero();
+    assertThat(RegisterCheck.countLost(updates, RegisterCheck.UNKNOWN)).isZero();
+    assertThat(RegisterCheck.countLost(updates, 1)).isEqualTo(1);
+    assertThat(RegisterCheck.check(0, updates, 2)).isEmpty();
   }
 
   @Test
@@ -110,6 +113,6 @@ final class ChecksTest {
             new RegisterCheck.Update(12, 3, 2),
             new RegisterCheck.Update(13, 3, 3));
 
-    assertThat(RegisterCheck.lost(updates, 3)).isEqualTo(1);
+    assertThat(RegisterCheck.countLost(updates, 3)).isEqualTo(1);
   }
 }

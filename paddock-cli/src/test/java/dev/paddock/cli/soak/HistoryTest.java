@@ -21,8 +21,8 @@ final class HistoryTest {
     return TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
-  private static History.LastValues values(long fenced, long unfenced) {
-    return new History.LastValues() {
+  private static History.FinalValues values(long fenced, long unfenced) {
+    return new History.FinalValues() {
       @Override
       public long fenced(int register) {
         return register == 0 ? fenced : 0;
@@ -36,27 +36,29 @@ final class HistoryTest {
   }
 
   private List<String> checks() {
-    return history.judge(values(0, 0)).violations().stream().map(Violation::check).toList();
+    return history.check(values(0, 0)).violations().stream().map(Violation::check).toList();
   }
 
-  private void load(String worker, int number, long begun) {
-    history.take(worker, new Said.LoadBegan(1, number, ms(begun), true));
-    history.take(worker, new Said.LoadEnded(1, number, ms(begun + 100), false));
-    history.take(worker, new Said.FillEnded(1, ms(begun + 110), "STORED"));
+  private void load(String worker, int number, long startNanos) {
+    history.record(worker, new WorkerMessage.LoadBegan(1, number, ms(startNanos), true));
+    history.record(worker, new WorkerMessage.LoadEnded(1, number, ms(startNanos + 100), false));
+    history.record(worker, new WorkerMessage.FillEnded(1, ms(startNanos + 110), "STORED"));
   }
 
-  private void read(long begun, long version, boolean leased) {
-    history.take(
+  private void read(long startNanos, long version, boolean leased) {
+    history.record(
         "0.0",
-        new Said.Reads(
-            new long[] {1, ms(begun), ms(begun + 1), Said.Reads.value(version, leased)}));
+        new WorkerMessage.Reads(
+            new long[] {
+              1, ms(startNanos), ms(startNanos + 1), WorkerMessage.Reads.encode(version, leased)
+            }));
   }
 
   @Test
   void judge_ofAQuietHistory_findsNothing() {
     load("0.0", 1, 0);
-    history.take("0.0", new Said.Invalidating(1, 2, ms(400)));
-    history.take("0.0", new Said.Invalidated(1, 2, ms(400), ms(402), true));
+    history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
+    history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
     load("1.1", 1, 500);
     read(600, 2, true);
 
@@ -65,8 +67,8 @@ final class HistoryTest {
 
   private void invalidatedBefore400() {
     load("0.0", 1, 0);
-    history.take("0.0", new Said.Invalidating(1, 2, ms(390)));
-    history.take("0.0", new Said.Invalidated(1, 2, ms(390), ms(392), true));
+    history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(390)));
+    history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(390), ms(392), true));
   }
 
   @Test
@@ -80,7 +82,7 @@ final class HistoryTest {
   @Test
   void judge_anOldValueThatTheProcessHadKeptInAnOutage_isPassedOver() {
     invalidatedBefore400();
-    history.take("0.0", new Said.OutageServed(1, ms(400)));
+    history.record("0.0", new WorkerMessage.OutageServed(1, ms(400)));
     read(400, 1, true);
 
     assertThat(checks()).isEmpty();
@@ -89,10 +91,10 @@ final class HistoryTest {
   @Test
   void judge_anOldValueBesideAnotherThatWasKeptInAnOutage_isFound() {
     invalidatedBefore400();
-    history.take("0.0", new Said.OutageServed(1, ms(395)));
-    history.take("0.0", new Said.OutageServed(2, ms(400)));
-    history.take("1.0", new Said.OutageServed(1, ms(400)));
-    history.take("0.0", new Said.OutageServed(1, ms(402)));
+    history.record("0.0", new WorkerMessage.OutageServed(1, ms(395)));
+    history.record("0.0", new WorkerMessage.OutageServed(2, ms(400)));
+    history.record("1.0", new WorkerMessage.OutageServed(1, ms(400)));
+    history.record("0.0", new WorkerMessage.OutageServed(1, ms(402)));
     read(400, 1, true);
 
     assertThat(checks()).containsExactly("freshness");
@@ -101,8 +103,8 @@ final class HistoryTest {
   @Test
   void judge_twoLoadsAfterOneInvalidation_areFound() {
     load("0.0", 1, 0);
-    history.take("0.0", new Said.Invalidating(1, 2, ms(400)));
-    history.take("0.0", new Said.Invalidated(1, 2, ms(400), ms(402), true));
+    history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
+    history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
     load("1.1", 1, 405);
     load("1.1", 2, 520);
 
@@ -112,14 +114,14 @@ final class HistoryTest {
   @Test
   void judge_aViolationOnAKey_showsWhatHappenedToIt() {
     load("0.0", 1, 0);
-    history.take("0.0", new Said.Invalidating(1, 2, ms(400)));
-    history.take("0.0", new Said.Invalidated(1, 2, ms(400), ms(402), true));
+    history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
+    history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
     load("1.1", 1, 405);
     load("1.1", 2, 520);
 
-    assertThat(history.judge(values(0, 0)).violations())
+    assertThat(history.check(values(0, 0)).violations())
         .singleElement()
-        .extracting(Violation::recent)
+        .extracting(Violation::nearbyEvents)
         .asInstanceOf(InstanceOfAssertFactories.list(String.class))
         .containsSubsequence(
             "  -0.520 s  load of worker 0.0 begins under a lease",
@@ -133,14 +135,14 @@ final class HistoryTest {
 
   @Test
   void judge_aReadOfSomethingOld_showsTheInvalidationAndOtherReads() {
-    history.take("0.0", new Said.Invalidating(1, 2, ms(400)));
-    history.take("0.0", new Said.Invalidated(1, 2, ms(400), ms(402), true));
+    history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
+    history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
     read(500, 2, true);
     read(600, 1, true);
 
-    assertThat(history.judge(values(0, 0)).violations())
+    assertThat(history.check(values(0, 0)).violations())
         .singleElement()
-        .extracting(Violation::recent)
+        .extracting(Violation::nearbyEvents)
         .asInstanceOf(InstanceOfAssertFactories.list(String.class))
         .containsExactly(
             "  -0.200 s  an invalidation begins",
@@ -151,7 +153,7 @@ final class HistoryTest {
 
   @Test
   void recent_ofAMomentWithMuchAroundIt_keepsTheLast() {
-    Recent recent = new Recent(ms(10_000));
+    EventExcerpt recent = new EventExcerpt(ms(10_000));
     for (int i = 0; i < 100; i++) {
       recent.add(ms(9_000 + 20 * i), "event " + i);
     }
@@ -159,7 +161,7 @@ final class HistoryTest {
     recent.add(ms(60_000), "much later");
 
     assertThat(recent.lines())
-        .hasSize(Recent.LINES_MAX)
+        .hasSize(EventExcerpt.LINES_MAX)
         .startsWith("  -0.380 s  event 31")
         .contains("  +0.000 s  event 50")
         .endsWith("  +0.080 s  event 54");
@@ -168,8 +170,8 @@ final class HistoryTest {
   @Test
   void judge_twoLoadsAfterAnInvalidationThatMayHaveHappenedTwice_areRight() {
     load("0.0", 1, 0);
-    history.take("0.0", new Said.Invalidating(1, 2, ms(400)));
-    history.take("0.0", new Said.Invalidated(1, 2, ms(400), ms(900), false));
+    history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
+    history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(900), false));
     load("1.1", 1, 405);
     load("1.1", 2, 520);
 
@@ -186,31 +188,31 @@ final class HistoryTest {
 
   @Test
   void judge_loadWithoutALease_isFoundUnlessTheWorkerToldALostLease() {
-    history.take("0.0", new Said.LeaseLost(1, ms(10)));
+    history.record("0.0", new WorkerMessage.LeaseLost(1, ms(10)));
     for (String worker : List.of("0.0", "1.1")) {
-      history.take(worker, new Said.LoadBegan(1, 1, ms(20), false));
-      history.take(worker, new Said.LoadEnded(1, 1, ms(120), false));
+      history.record(worker, new WorkerMessage.LoadBegan(1, 1, ms(20), false));
+      history.record(worker, new WorkerMessage.LoadEnded(1, 1, ms(120), false));
     }
 
-    assertThat(history.judge(values(0, 0)).violations())
+    assertThat(history.check(values(0, 0)).violations())
         .singleElement()
-        .satisfies(found -> assertThat(found.what()).contains("by worker 1.1"));
+        .satisfies(found -> assertThat(found.description()).contains("by worker 1.1"));
   }
 
   @Test
   void judge_oldValueOfTheStore_isFoundAndOneOfALoadWithoutLeaseIsCounted() {
-    history.take("1.1", new Said.Invalidated(1, 3, ms(10), ms(20), true));
+    history.record("1.1", new WorkerMessage.Invalidated(1, 3, ms(10), ms(20), true));
     read(30, 2, true);
     read(40, 2, false);
 
-    History.Findings findings = history.judge(values(0, 0));
+    History.Findings findings = history.check(values(0, 0));
     assertThat(findings.violations()).extracting(Violation::check).containsExactly("freshness");
     assertThat(findings.counts()).containsEntry("callsNotJudged", 1L);
   }
 
   @Test
   void judge_invalidationThatThrew_provesNothing() {
-    history.take("1.1", new Said.Invalidated(1, 3, ms(10), ms(20), false));
+    history.record("1.1", new WorkerMessage.Invalidated(1, 3, ms(10), ms(20), false));
     read(30, 2, true);
 
     assertThat(checks()).isEmpty();
@@ -218,38 +220,42 @@ final class HistoryTest {
 
   @Test
   void judge_longWait_isFoundUnlessTheWorkerStoodStill() {
-    long cap = Terms.CALL_MAX.toMillis();
-    history.take("0.0", new Said.Reads(new long[] {1, 0, ms(cap + 1000), Said.Reads.TIMED_OUT}));
-    history.take("1.1", new Said.Stalled(ms(100), ms(1200)));
-    history.take("1.1", new Said.Reads(new long[] {1, 0, ms(cap + 1000), Said.Reads.TIMED_OUT}));
+    long cap = Parameters.MAX_CALL_TIME.toMillis();
+    history.record(
+        "0.0",
+        new WorkerMessage.Reads(new long[] {1, 0, ms(cap + 1000), WorkerMessage.Reads.TIMED_OUT}));
+    history.record("1.1", new WorkerMessage.Stalled(ms(100), ms(1200)));
+    history.record(
+        "1.1",
+        new WorkerMessage.Reads(new long[] {1, 0, ms(cap + 1000), WorkerMessage.Reads.TIMED_OUT}));
 
-    assertThat(history.judge(values(0, 0)).violations())
+    assertThat(history.check(values(0, 0)).violations())
         .singleElement()
-        .satisfies(found -> assertThat(found.what()).contains("worker 0.0"));
+        .satisfies(found -> assertThat(found.description()).contains("worker 0.0"));
   }
 
   @Test
   void judge_oddEndsOfCallsAndWorkers_areFound() {
-    history.take("0.0", new Said.OddError(1, 1, 2, "StoreException"));
-    history.take("0.0", new Said.Unreadable(3, "foreign bytes"));
-    history.take("0.0", new Said.Trouble("it exited unexpectedly"));
+    history.record("0.0", new WorkerMessage.UnexpectedResult(1, 1, 2, "StoreException"));
+    history.record("0.0", new WorkerMessage.Unreadable(3, "foreign bytes"));
+    history.record("0.0", new WorkerMessage.Failed("it exited unexpectedly"));
 
     assertThat(checks()).containsExactly("errors", "errors", "errors");
   }
 
   @Test
   void judge_anchorThatWasMissed_isFound() {
-    history.take("0.0", new Said.AnchorPut(ms(0), ms(1), true));
-    history.take("1.1", new Said.AnchorMissed(ms(50), ms(51)));
+    history.record("0.0", new WorkerMessage.CanaryPut(ms(0), ms(1), true));
+    history.record("1.1", new WorkerMessage.CanaryMissed(ms(50), ms(51)));
 
     assertThat(checks()).containsExactly("anchor");
   }
 
   @Test
   void judge_anchorAfterAPutThatFailed_isNotMissed() {
-    history.take("0.0", new Said.AnchorPut(ms(0), ms(1), true));
-    history.take("1.1", new Said.AnchorPut(ms(10), ms(20), false));
-    history.take("0.0", new Said.AnchorMissed(ms(50), ms(51)));
+    history.record("0.0", new WorkerMessage.CanaryPut(ms(0), ms(1), true));
+    history.record("1.1", new WorkerMessage.CanaryPut(ms(10), ms(20), false));
+    history.record("0.0", new WorkerMessage.CanaryMissed(ms(50), ms(51)));
 
     assertThat(checks()).isEmpty();
   }
@@ -258,12 +264,14 @@ final class HistoryTest {
   void judge_lostUpdates_areViolationsOfTheFencedTwinOnly() {
     for (boolean fenced : new boolean[] {true, false}) {
       for (long token : new long[] {7, 8}) {
-        history.take(
-            "0.0", new Said.Wrote(fenced, 0, token, 1, ms(token), Said.Write.ACKNOWLEDGED));
+        history.record(
+            "0.0",
+            new WorkerMessage.RegisterUpdate(
+                fenced, 0, token, 1, ms(token), WorkerMessage.WriteOutcome.ACKNOWLEDGED));
       }
     }
 
-    History.Findings findings = history.judge(values(1, 1));
+    History.Findings findings = history.check(values(1, 1));
     assertThat(findings.violations()).extracting(Violation::check).containsExactly("register");
     assertThat(findings.counts())
         .containsAllEntriesOf(Map.of("fenced.lost", 1L, "unfenced.lost", 1L));
@@ -273,13 +281,19 @@ final class HistoryTest {
   void judge_whatHasToGoOnAfterTheLastFault_isFoundIfItDoesNot() {
     read(150, 1, true);
     read(50, 1, true);
-    history.take("0.0", new Said.Wrote(true, 0, 7, 1, ms(50), Said.Write.ACKNOWLEDGED));
-    history.recovering(
-        new Span(ms(100), ms(200)),
-        Set.of(History.storedValue(0), History.storedValue(1), History.update(true, 0)));
+    history.record(
+        "0.0",
+        new WorkerMessage.RegisterUpdate(
+            true, 0, 7, 1, ms(50), WorkerMessage.WriteOutcome.ACKNOWLEDGED));
+    history.expectRecovery(
+        new Interval(ms(100), ms(200)),
+        Set.of(
+            History.storedValueLabel(0),
+            History.storedValueLabel(1),
+            History.updateLabel(true, 0)));
 
-    assertThat(history.judge(values(1, 0)).violations())
-        .extracting(Violation::what)
+    assertThat(history.check(values(1, 0)).violations())
+        .extracting(Violation::description)
         .containsExactly(
             "no update of fenced register 0 after the last fault ended",
             "no value from the store in worker 1 after the last fault ended");
@@ -289,19 +303,19 @@ final class HistoryTest {
   void judge_whatWasSaidAfterTheEnd_doesNotCount() {
     load("0.0", 1, 0);
     load("1.1", 1, 50);
-    history.endAt(ms(40));
+    history.ignoreAfter(ms(40));
 
     assertThat(checks()).isEmpty();
   }
 
   @Test
   void judge_whileServersForget_isPassedOver() {
-    History.Time time = history.forgetful(ms(30));
+    History.OpenPeriod time = history.startDataLoss(ms(30));
     load("0.0", 1, 0);
     load("1.1", 1, 50);
     time.end(ms(100));
 
-    History.Findings findings = history.judge(values(0, 0));
+    History.Findings findings = history.check(values(0, 0));
     assertThat(findings.violations()).isEmpty();
     assertThat(findings.counts()).containsEntry("loadsPassedOver", 1L);
   }

@@ -104,7 +104,7 @@ final class SoakIT {
     assertThat(report.passed()).isTrue();
     assertThat(process.exitValue()).isZero();
     assertThat(report.seed()).isEqualTo(7);
-    Report.Part part = report.topologies().get(0);
+    Report.TopologyResult part = report.topologies().get(0);
     assertThat(part.operations()).describedAs(story).isGreaterThan(1000);
     assertThat(part.faults()).describedAs(story).hasSizeGreaterThanOrEqualTo(4);
     assertThat(part.leftOut())
@@ -149,7 +149,7 @@ final class SoakIT {
     assertThat(ended).describedAs(story).isTrue();
     Report report = Json.read(printed("out"), Report.class);
     assertThat(report.violations()).describedAs(story).isZero();
-    Report.Part part = report.topologies().get(0);
+    Report.TopologyResult part = report.topologies().get(0);
     assertThat(part.stampede().get("takeovers")).describedAs(story).isPositive();
     assertThat(part.register().get("fenced"))
         .satisfies(

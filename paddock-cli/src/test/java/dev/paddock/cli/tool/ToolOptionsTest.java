@@ -58,12 +58,12 @@ final class ToolOptionsTest {
             AddressOptions.URI_VARIABLE, "redis://host1:1,host2:2",
             AddressOptions.PASSWORD_VARIABLE, "ge/h:e@im");
     Address address = parsed(environment, "--user", "shop").address();
-    assertThat(address.named()).hasSize(2);
-    for (RedisURI uri : address.named()) {
+    assertThat(address.redisUris()).hasSize(2);
+    for (RedisURI uri : address.redisUris()) {
       assertThat(credentials(uri).getUsername()).isEqualTo("shop");
       assertThat(credentials(uri).getPassword()).containsExactly("ge/h:e@im".toCharArray());
     }
-    assertThat(address.shown()).isEqualTo("host1:1,host2:2");
+    assertThat(address.displayName()).isEqualTo("host1:1,host2:2");
     assertThat(address).hasToString("host1:1,host2:2");
   }
 
@@ -79,8 +79,8 @@ final class ToolOptionsTest {
     Map<String, String> environment = Map.of(AddressOptions.PASSWORD_VARIABLE, "geheim");
     String[] args = user == null ? new String[0] : new String[] {"--user", user};
     AddressOptions options = parsed(environment, args);
-    RedisCredentials expected = credentials(Address.of(whole, null, null).named().get(0));
-    RedisCredentials found = credentials(options.other("--redis", uri).named().get(0));
+    RedisCredentials expected = credentials(Address.of(whole, null, null).redisUris().get(0));
+    RedisCredentials found = credentials(options.parseAddress("--redis", uri).redisUris().get(0));
     assertThat(found.getUsername()).isEqualTo("shop").isEqualTo(expected.getUsername());
     assertThat(found.getPassword()).containsExactly(expected.getPassword());
   }
@@ -104,9 +104,9 @@ final class ToolOptionsTest {
   void address_withAPasswordOfItsOwn_keepsIt() {
     Map<String, String> environment = Map.of(AddressOptions.PASSWORD_VARIABLE, "other");
     Address address = parsed(environment, "--redis", "redis://:own@host:1").address();
-    assertThat(credentials(address.named().get(0)).getPassword())
+    assertThat(credentials(address.redisUris().get(0)).getPassword())
         .containsExactly("own".toCharArray());
-    assertThat(address.shown()).isEqualTo("host:1");
+    assertThat(address.displayName()).isEqualTo("host:1");
   }
 
   @Test
@@ -116,11 +116,11 @@ final class ToolOptionsTest {
     Address one = parsed(Map.of(), "--redis", "redlock://a:1,b:2,c:3").address();
     for (Address address : List.of(list, one)) {
       assertThat(address.isRedlock()).isTrue();
-      assertThat(address.shown()).isEqualTo("a:1,b:2,c:3");
-      assertThat(address.leases(Duration.ofMinutes(1))).isNotNull();
+      assertThat(address.displayName()).isEqualTo("a:1,b:2,c:3");
+      assertThat(address.inspectionStore(Duration.ofMinutes(1))).isNotNull();
     }
     assertThatExceptionOfType(IllegalArgumentException.class)
-        .isThrownBy(one::caches)
+        .isThrownBy(one::cacheStore)
         .withMessageContaining("no cached values");
   }
 
@@ -136,15 +136,15 @@ final class ToolOptionsTest {
     "0ms,0,0 ms"
   })
   void span_isReadAndWritten(String text, long millis, String shown) {
-    assertThat(new Spans().convert(text)).hasMillis(millis);
-    assertThat(Spans.text(Duration.ofMillis(millis))).isEqualTo(shown);
+    assertThat(new Durations().convert(text)).hasMillis(millis);
+    assertThat(Durations.format(Duration.ofMillis(millis))).isEqualTo(shown);
   }
 
   @ParameterizedTest
   @CsvSource({"5", "-1s", "s", "1w"})
   void span_ofAnotherForm_isRefused(String text) {
     assertThatExceptionOfType(TypeConversionException.class)
-        .isThrownBy(() -> new Spans().convert(text))
+        .isThrownBy(() -> new Durations().convert(text))
         .withMessageContaining("is \"" + text + "\"");
   }
 
@@ -233,7 +233,7 @@ final class ToolOptionsTest {
     while (matcher.find()) {
       options.put(matcher.group(1), !matcher.group(2).isEmpty());
     }
-    assertThat(CompletionCommand.ELSEWHERE.get(command)).isEqualTo(options);
+    assertThat(CompletionCommand.LAUNCHER_OPTIONS.get(command)).isEqualTo(options);
   }
 
   /** These commands have no help file, so their options are read from the code that parses them. */
@@ -265,14 +265,14 @@ final class ToolOptionsTest {
   void screen_thatIsNoTerminal_hasNoColoursProgressOrQuestions() {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    Screen plain = new Screen(new PrintWriter(out), new PrintWriter(err), false, false);
+    Terminal plain = new Terminal(new PrintWriter(out), new PrintWriter(err), false, false);
     plain.progress("half");
     plain.println(plain.styled("fg(red)", "text"));
     assertThat(plain.confirm("really?")).isNull();
     assertThat(out.toString()).isEqualTo("text" + System.lineSeparator());
     assertThat(err.toString()).isEmpty();
 
-    Screen terminal = new Screen(new PrintWriter(out), new PrintWriter(err), true, true);
+    Terminal terminal = new Terminal(new PrintWriter(out), new PrintWriter(err), true, true);
     terminal.progress("half");
     assertThat(err.toString()).startsWith("\rhalf");
     assertThat(terminal.styled("fg(red)", "text")).contains("\u001B[31m", "text");

@@ -1,0 +1,191 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.cache;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Paddock;
+import dev.paddock.PaddockException;
+import dev.paddock.StoreException;
+import dev.paddock.cli.tool.Address;
+import dev.paddock.cli.tool.MasterConnections;
+import dev.paddock.cli.tool.Terminal;
+import dev.paddock.redis.StoredForm;
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.FillStore;
+import dev.paddock.spi.MarkerStore;
+import dev.paddock.spi.ReadReply;
+import dev.paddock.spi.StoreFactory;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.api.StatefulRedisConnection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Accesses cached values through Paddock's store, and their TTLs and leases directly in Redis. */
+final class CacheInspector implements AutoCloseable {
+  private final Paddock paddock;
+  private final FillStore store;
+  private final MasterConnections masters;
+  private final Duration timeout;
+
+  private CacheInspector(
+      Paddock paddock, FillStore store, MasterConnections masters, Duration timeout) {
+    this.paddock = paddock;
+    this.store = store;
+    this.masters = masters;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Connects to Redis.
+   *
+   * @throws PaddockException if the connection fails
+   * @throws IllegalArgumentException if the address is a Redlock, which stores no values
+   */
+  static CacheInspector open(Address address, Duration timeout) {
+    StoreFactory factory = address.cacheStore();
+    AtomicReference<@Nullable FillStore> opened = new AtomicReference<>();
+    Paddock paddock =
+        Paddock.newBuilder()
+            .connectTimeout(timeout)
+            .commandTimeout(timeout)
+            .store(
+                (environment, options) -> {
+                  FillStore store = factory.open(environment, options);
+                  opened.set(store);
+                  return store;
+                })
+            .build();
+    return new CacheInspector(
+        paddock, requireNonNull(opened.get()), new MasterConnections(address, timeout), timeout);
+  }
+
+  /** Returns the common prefix of a cache's Redis keys. */
+  static byte[] namespace(String prefix, String cache) {
+    return (prefix + cache + ":").getBytes(UTF_8);
+  }
+
+  Paddock paddock() {
+    return paddock;
+  }
+
+  FillStore store() {
+    return store;
+  }
+
+  CacheScanner scanner(String prefix, String cache) {
+    return new CacheScanner(masters, store, timeout, prefix, cache);
+  }
+
+  void warnOfReplica(Terminal terminal) {
+    masters.warnOfReplica(terminal);
+  }
+
+  /** Throws if Redis does not respond. Uses a read, so it needs no extra ACL permission. */
+  void checkReachable(byte[] namespace) throws InterruptedException {
+    ReadReply unused = await("GET", store.read(BarrierRequest.keyOf(namespace, null)));
+  }
+
+  ValueView inspect(byte[] namespace, StoreKey key) throws InterruptedException {
+    ReadReply reply = await("GET", store.read(key));
+    StatefulRedisConnection<byte[], byte[]> connection = masters.forKey(key.bytes());
+    long left = connection.sync().pttl(key.bytes());
+    long bytes = size(connection, key.bytes(), reply);
+    byte[] record = null;
+    boolean foreign = false;
+    try {
+      record = connection.sync().get(StoredForm.fillLeaseKey(key));
+    } catch (RedisCommandExecutionException e) {
+      // The key is not a string, so it holds no lease.
+      foreign = true;
+    }
+    StoredForm.FillLease lease = record == null ? null : StoredForm.fillLease(record);
+    foreign |= record != null && lease == null;
+    Map<String, Long> invalidationTimes = new TreeMap<>();
+    List<Long> versions = new ArrayList<>();
+    versions.add(readMarker(invalidationTimes, namespace, null));
+    if (reply instanceof ReadReply.Found found
+        && !found.entry().tags().equals(StoredEntry.UNREADABLE_TAGS)) {
+      for (String tag : found.entry().tags()) {
+        versions.add(readMarker(invalidationTimes, namespace, tag));
+      }
+    }
+    return new ValueView(
+        key.toString(),
+        reply,
+        bytes,
+        left,
+        lease,
+        foreign,
+        invalidationTimes,
+        versions,
+        store.nowMillis(key));
+  }
+
+  private static long size(
+      StatefulRedisConnection<byte[], byte[]> connection, byte[] key, ReadReply reply) {
+    if (reply instanceof ReadReply.Missing) {
+      return 0;
+    }
+    try {
+      return connection.sync().strlen(key);
+    } catch (RedisCommandExecutionException e) {
+      // The key is not a string.
+      return 0;
+    }
+  }
+
+  /**
+   * Adds the tag's invalidation timestamp to the map, if it has one, and returns its marker's
+   * version.
+   */
+  private long readMarker(
+      Map<String, Long> invalidationTimes, byte[] namespace, @Nullable String tag)
+      throws InterruptedException {
+    if (await("GET", store.read(BarrierRequest.keyOf(namespace, tag)))
+        instanceof ReadReply.Found found) {
+      if (found.entry().loadStartMillis() > 0) {
+        invalidationTimes.put(tag == null ? "" : tag, found.entry().loadStartMillis());
+      }
+      return MarkerStore.versionOf(found.entry());
+    }
+    return MarkerStore.NO_VERSION;
+  }
+
+  private <T> T await(String operation, CompletionStage<T> stage) throws InterruptedException {
+    try {
+      return stage.toCompletableFuture().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof PaddockException known
+          ? known
+          : new StoreException(operation + " has failed", e, true);
+    } catch (TimeoutException e) {
+      throw new StoreException(
+          "no answer to " + operation + " within " + timeout.toMillis() + " ms", e, true);
+    }
+  }
+
+  static StoreKey key(byte[] namespace, String key) {
+    return StoreKey.of(namespace, key.getBytes(UTF_8));
+  }
+
+  @Override
+  public void close() {
+    masters.close();
+    paddock.close();
+  }
+}

@@ -1,0 +1,23 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of a read {@link Strategy}. Thread-safe. */
+interface CacheReader {
+  /** Reads the value, loading it if necessary. Returns null if the caller gave up. */
+  @Nullable Leaderboard read(CacheSpec spec, Deadline deadline) throws Exception;
+
+  interface Deadline {
+    /** Returns false once the caller has timed out or the round has ended. */
+    boolean hasTimeLeft();
+  }
+
+  /** Stores a value and waits for it to expire. */
+  void seedExpired(CacheSpec spec, Leaderboard value) throws InterruptedException;
+
+  void invalidate(CacheSpec spec);
+}

@@ -1,0 +1,109 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The extra results of a cold-start experiment. The components are JSON properties.
+ *
+ * @param loadsPerSecond from the start of the first load to the end of the last
+ * @param throughputPercent the same, as a percentage of what the limit allows
+ * @param leastSharePercent the fewest loads that a process started while all still had keys to
+ *     load, as a percentage of an equal share
+ * @param killed the permits of the killed process; null if none was killed
+ * @param missedTarget the timing target that was missed; null if none was
+ */
+record ColdStartStats(
+    long loadsPerSecond,
+    long throughputPercent,
+    long leastSharePercent,
+    @Nullable Permits killed,
+    @Nullable String missedTarget) {
+
+  static final long ALLOWED_PER_SECOND = ColdStart.LOAD_LIMIT * 1000 / ColdStart.LOAD_MILLIS;
+  private static final int TARGET_PERCENT = 80;
+
+  /**
+   * The time allowed for a surviving process to take over an expired permit, which needs a round
+   * trip.
+   */
+  private static final long HANDOVER_MILLIS = 100;
+
+  static final String THROUGHPUT_TARGET =
+      TARGET_PERCENT + " % of the " + ALLOWED_PER_SECOND + " loads/s that the limit allows";
+  static final String PERMIT_REUSE_TARGET =
+      "permits in use again within one lease ("
+          + ColdStart.LEASE_MILLIS
+          + " ms) plus "
+          + HANDOVER_MILLIS
+          + " ms";
+
+  /**
+   * The permits of a killed process.
+   *
+   * @param permits how many it held
+   * @param returnMillis from the kill until other processes were using all of them
+   */
+  record Permits(int permits, long returnMillis) {}
+
+  /** Computes the figures from the loads of the {@code processes} that survived. */
+  static ColdStartStats of(
+      ColdStart.Variant variant, List<Load> loads, int processes, @Nullable Permits killed) {
+    long first = loads.stream().mapToLong(Load::beganMicros).min().orElse(0);
+    long last = loads.stream().mapToLong(Load::endedMicros).max().orElse(0);
+    long perSecond = loads.size() * TimeUnit.SECONDS.toMicros(1) / Math.max(1, last - first);
+    long percent = 100 * perSecond / ALLOWED_PER_SECOND;
+    String missed = null;
+    if (variant == ColdStart.Variant.LIMITED && percent < TARGET_PERCENT) {
+      missed = THROUGHPUT_TARGET;
+    } else if (killed != null && killed.returnMillis() > ColdStart.LEASE_MILLIS + HANDOVER_MILLIS) {
+      missed = PERMIT_REUSE_TARGET;
+    }
+    return new ColdStartStats(perSecond, percent, leastShare(loads, processes), killed, missed);
+  }
+
+  /**
+   * Returns the least-served process's loads as a percentage of an equal share. Counts only until
+   * the first process finishes, because the others always catch up after that.
+   */
+  private static long leastShare(List<Load> loads, int processes) {
+    Collection<List<Load>> byProcess =
+        loads.stream().collect(Collectors.groupingBy(Load::process)).values();
+    if (byProcess.size() < processes) {
+      return 0;
+    }
+    long until =
+        byProcess.stream()
+            .mapToLong(own -> own.stream().mapToLong(Load::beganMicros).max().orElseThrow())
+            .min()
+            .orElseThrow();
+    long least =
+        byProcess.stream().mapToLong(own -> countStartedBy(own, until)).min().orElseThrow();
+    return 100 * least * processes / countStartedBy(loads, until);
+  }
+
+  private static long countStartedBy(List<Load> loads, long micros) {
+    return loads.stream().filter(load -> load.beganMicros() <= micros).count();
+  }
+
+  String describe() {
+    return (killed == null
+            ? loadsPerSecond + " loads/s, " + throughputPercent + " % of " + ALLOWED_PER_SECOND
+            : "the killed process's "
+                + killed.permits()
+                + " permits were in use again after "
+                + killed.returnMillis()
+                + " ms")
+        + "; every process got at least "
+        + leastSharePercent
+        + " % of an equal share"
+        + (missedTarget == null ? "" : "; target MISSED");
+  }
+}

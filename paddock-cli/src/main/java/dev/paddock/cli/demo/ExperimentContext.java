@@ -1,0 +1,414 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import dev.paddock.testkit.internal.WallClock;
+import io.lettuce.core.cluster.api.sync.RedisClusterCommands;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Gives an experiment control of the workers and servers, and access to the workers' messages. */
+final class ExperimentContext {
+  /** Enough time for an instruction to reach all workers and for their callers to get ready. */
+  private static final long START_DELAY_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
+
+  private static final int WARM_UPS = 2;
+
+  /** The timeline row for server faults. */
+  static final String SERVERS_ROW = "servers";
+
+  private static final long RECONNECT_TIMEOUT_MICROS = TimeUnit.SECONDS.toMicros(30);
+  private static final long RECONNECT_POLL_MICROS = TimeUnit.MILLISECONDS.toMicros(20);
+
+  private final Settings settings;
+  private final WorkerPool pool;
+  private final Journal journal;
+  private final RedisClusterCommands<String, String> redis;
+  private final @Nullable LocalServers servers;
+  private final String prefix;
+  private final @Nullable CommandCounter commandCounter;
+  private final String cacheNameSuffix;
+  private long lastRoundId;
+
+  /**
+   * Creates the context for one run.
+   *
+   * @param servers null if the user supplied the Redis
+   * @param commandCounter null if commands cannot be counted
+   * @param cacheNameSuffix makes the cache names unique to this run
+   */
+  ExperimentContext(
+      Settings settings,
+      WorkerPool pool,
+      Journal journal,
+      RedisClusterCommands<String, String> redis,
+      @Nullable LocalServers servers,
+      String prefix,
+      @Nullable CommandCounter commandCounter,
+      String cacheNameSuffix) {
+    this.settings = settings;
+    this.pool = pool;
+    this.journal = journal;
+    this.redis = redis;
+    this.servers = servers;
+    this.prefix = prefix;
+    this.commandCounter = commandCounter;
+    this.cacheNameSuffix = cacheNameSuffix;
+  }
+
+  Settings settings() {
+    return settings;
+  }
+
+  Journal journal() {
+    return journal;
+  }
+
+  /** Adds an action of the coordinator to a row of the lab's timeline. */
+  void addToTimeline(String lane, String kind, @Nullable String detail) {
+    journal.addToTimeline(Journal.COORDINATOR, lane, kind, detail);
+  }
+
+  WorkerProcess worker(int process) {
+    return pool.worker(process);
+  }
+
+  RedisClusterCommands<String, String> redis() {
+    return redis;
+  }
+
+  LocalServers.WithFailover serversWithFailover() {
+    if (servers instanceof LocalServers.WithFailover found) {
+      return found;
+    }
+    throw new DemoException("this topology does not support failover");
+  }
+
+  LocalServers.WithSlots serversWithSlots() {
+    if (servers instanceof LocalServers.WithSlots found) {
+      return found;
+    }
+    throw new DemoException("this topology has no slots to migrate");
+  }
+
+  LocalServers.WithClock serverWithClock() {
+    if (servers instanceof LocalServers.WithClock found) {
+      return found;
+    }
+    throw new DemoException("this server has no adjustable clock");
+  }
+
+  /** Restarts the killed servers and sends their new PIDs to the workers. */
+  void restore(LocalServers.WithFailover killed) {
+    try {
+      killed.restore();
+    } finally {
+      pool.updateServerPids(killed.pids());
+    }
+  }
+
+  String valueKey(CacheSpec spec) {
+    return HandWrittenReader.valueKey(prefix, spec);
+  }
+
+  String lockKey(CacheSpec spec) {
+    return HandWrittenReader.lockKey(prefix, spec);
+  }
+
+  CacheSpec cacheSpec(String name) {
+    return cacheSpec(name, 0, 0);
+  }
+
+  CacheSpec cacheSpec(String name, long staleMillis, long coolDownMillis) {
+    return new CacheSpec(
+        name + cacheNameSuffix, settings.leaseMillis(), staleMillis, coolDownMillis);
+  }
+
+  private void broadcast(Instruction instruction) {
+    // Skip dead workers. The journal reports any that died unexpectedly.
+    pool.workers().stream()
+        .filter(WorkerProcess::isAlive)
+        .forEach(worker -> worker.send(instruction));
+  }
+
+  private void configureLoads(
+      boolean uneven, boolean blocked, boolean failing, boolean untilInvalidated) {
+    broadcast(
+        new Instruction.ConfigureSource(
+            settings.loadMillis(),
+            uneven,
+            blocked,
+            failing,
+            untilInvalidated,
+            settings.sourceConnections()));
+  }
+
+  /** Makes loads succeed after the configured load time. */
+  void useNormalLoads() {
+    configureLoads(false, false, false, false);
+  }
+
+  /** Makes loads take between one and two times the configured load time. */
+  void useRandomLoadTimes() {
+    configureLoads(true, false, false, false);
+  }
+
+  /** Makes loads block as soon as they start, until {@link #unblockLoads}. */
+  void blockLoads() {
+    configureLoads(false, true, false, false);
+  }
+
+  void failLoads() {
+    configureLoads(false, false, true, false);
+  }
+
+  /** Makes each load run until it has been invalidated. */
+  void runLoadsUntilInvalidated() {
+    configureLoads(false, false, false, true);
+  }
+
+  /** Unblocks all loads except those with the given versions. */
+  void unblockLoads(Long... exceptVersions) {
+    broadcast(new Instruction.UnblockLoads(List.of(exceptVersions)));
+  }
+
+  /** Stores a value, waits for it to expire, and returns its version. */
+  long seedExpired(Strategy strategy, CacheSpec spec) throws InterruptedException {
+    pool.worker(0).send(new Instruction.Seed(strategy, spec));
+    return awaitFirst(
+            "expired value", WorkerMessage.Seeded.class, r -> r.cacheName().equals(spec.name()))
+        .version();
+  }
+
+  /** Stores a fresh value in a Paddock cache. */
+  void put(Strategy strategy, CacheSpec spec) throws InterruptedException {
+    pool.worker(0).send(new Instruction.Put(strategy, spec));
+    awaitFirst("stored value", WorkerMessage.Seeded.class, r -> r.cacheName().equals(spec.name()));
+  }
+
+  /** Starts a round in which every caller reads once, at the same moment. */
+  Round readOnce(Strategy strategy, CacheSpec spec) {
+    return startRound(strategy, spec, settings.callers(), 1, false, WarmUp.LONG_TIMEOUT_MILLIS);
+  }
+
+  /** Starts a round in which callers keep reading until it is stopped. */
+  Round readUntilStopped(Strategy strategy, CacheSpec spec) {
+    return startRound(strategy, spec, settings.callers(), 1, true, WarmUp.LONG_TIMEOUT_MILLIS);
+  }
+
+  /** Like {@link #readOnce}, but hand-written recipes give up after the timeout. */
+  Round readWithTimeout(Strategy strategy, CacheSpec spec, long timeoutMillis) {
+    return startRound(strategy, spec, settings.callers(), 1, false, timeoutMillis);
+  }
+
+  /** Starts a round in which every caller reads {@code reads} times. */
+  Round readRepeatedly(Strategy strategy, CacheSpec spec, int reads) {
+    return startRound(strategy, spec, settings.callers(), reads, false, WarmUp.LONG_TIMEOUT_MILLIS);
+  }
+
+  /** Starts a round in which each caller reads once per period, for a steady overall rate. */
+  Round readAtFixedRate(Strategy strategy, CacheSpec spec, int periodMillis, int seconds) {
+    Instruction.FixedRate steady =
+        new Instruction.FixedRate(periodMillis, TimeUnit.SECONDS.toMillis(seconds));
+    return startRound(
+        strategy, spec, settings.callers(), 1, false, WarmUp.LONG_TIMEOUT_MILLIS, steady);
+  }
+
+  private Round startRound(
+      Strategy strategy,
+      CacheSpec spec,
+      int callers,
+      int reads,
+      boolean untilStopped,
+      long timeoutMillis) {
+    return startRound(strategy, spec, callers, reads, untilStopped, timeoutMillis, null);
+  }
+
+  private Round startRound(
+      Strategy strategy,
+      CacheSpec spec,
+      int callers,
+      int reads,
+      boolean untilStopped,
+      long timeoutMillis,
+      Instruction.@Nullable FixedRate steady) {
+    long id = ++lastRoundId;
+    long startAtMicros = WallClock.micros() + START_DELAY_MICROS;
+    broadcast(
+        new Instruction.StartRound(
+            id,
+            strategy,
+            spec,
+            callers,
+            startAtMicros,
+            reads,
+            untilStopped,
+            timeoutMillis,
+            steady));
+    Set<Integer> all = IntStream.range(0, settings.processes()).boxed().collect(Collectors.toSet());
+    return new Round(id, journal, pool, startAtMicros, all);
+  }
+
+  /** Makes a worker invalidate the value, and waits until it has. */
+  WorkerMessage.Invalidated invalidate(int process, Strategy strategy, CacheSpec spec)
+      throws InterruptedException {
+    int before = invalidations(spec).size();
+    pool.worker(process).send(new Instruction.Invalidate(strategy, spec));
+    return journal.await(
+        "return of the invalidation",
+        entries -> {
+          List<WorkerMessage.Invalidated> found = invalidations(spec);
+          return found.size() > before ? found.get(before) : null;
+        });
+  }
+
+  List<WorkerMessage.Invalidated> invalidations(CacheSpec spec) {
+    return journal.findAll(WorkerMessage.Invalidated.class, r -> r.cacheName().equals(spec.name()));
+  }
+
+  /** Notifies all workers that an invalidation has completed. */
+  void announceInvalidation(WorkerMessage.Invalidated invalidated) {
+    broadcast(new Instruction.InvalidationReturned(invalidated.beganMicros()));
+  }
+
+  /**
+   * Asks a worker for the stored version: 0 if there is none, or {@link
+   * WorkerMessage.StoredVersion#UNREACHABLE}.
+   */
+  long storedVersion(int process, CacheSpec spec) throws InterruptedException {
+    int before = storedVersions(spec).size();
+    pool.worker(process).send(new Instruction.Peek(spec));
+    return journal
+        .await(
+            "read of the stored value",
+            entries -> {
+              List<WorkerMessage.StoredVersion> found = storedVersions(spec);
+              return found.size() > before ? found.get(before) : null;
+            })
+        .version();
+  }
+
+  /** Waits until every worker can reach the server that holds the cache's key. */
+  void awaitReconnect(CacheSpec spec) throws InterruptedException {
+    long givesUpMicros = WallClock.micros() + RECONNECT_TIMEOUT_MICROS;
+    for (int process = 0; process < settings.processes(); process++) {
+      while (storedVersion(process, spec) == WorkerMessage.StoredVersion.UNREACHABLE) {
+        if (WallClock.micros() > givesUpMicros) {
+          throw new DemoException("process " + process + " did not reconnect to Redis");
+        }
+        WallClock.sleepUntil(WallClock.micros() + RECONNECT_POLL_MICROS);
+      }
+    }
+  }
+
+  private List<WorkerMessage.StoredVersion> storedVersions(CacheSpec spec) {
+    return journal.findAll(
+        WorkerMessage.StoredVersion.class, r -> r.cacheName().equals(spec.name()));
+  }
+
+  /** Waits for the cache's nth load to start, counting from 1. */
+  Load awaitLoadStart(CacheSpec spec, int number) throws InterruptedException {
+    return journal.await(
+        "load number " + number,
+        entries -> {
+          List<Load> loads = Statistics.loads(entries, spec, 0);
+          return loads.size() >= number ? loads.get(number - 1) : null;
+        });
+  }
+
+  void awaitLoadEnd(CacheSpec spec, long version) throws InterruptedException {
+    awaitFirst(
+        "end of a load",
+        WorkerMessage.LoadEnded.class,
+        r -> r.cacheName().equals(spec.name()) && r.version() == version);
+  }
+
+  /**
+   * Waits for {@code number} attempts to store a loaded value, and returns their outcomes in order.
+   */
+  List<String> awaitFills(CacheSpec spec, int number) throws InterruptedException {
+    return journal.await(
+        "fill number " + number,
+        entries -> {
+          List<String> outcomes = fillOutcomes(spec);
+          return outcomes.size() >= number ? outcomes : null;
+        });
+  }
+
+  List<String> fillOutcomes(CacheSpec spec) {
+    return journal
+        .findAll(WorkerMessage.FillEnded.class, r -> r.cacheName().equals(spec.name()))
+        .stream()
+        .map(WorkerMessage.FillEnded::outcome)
+        .toList();
+  }
+
+  <R extends WorkerMessage> R awaitFirst(String what, Class<R> type, Predicate<? super R> matching)
+      throws InterruptedException {
+    return journal.await(
+        what, entries -> journal.findAll(type, matching).stream().findFirst().orElse(null));
+  }
+
+  /** Waits for the first message of a type, and returns the number of the worker that sent it. */
+  int awaitFirstSender(String what, Class<? extends WorkerMessage> type)
+      throws InterruptedException {
+    return journal.await(
+        what,
+        entries ->
+            entries.stream()
+                .filter(entry -> type.isInstance(entry.message()))
+                .map(Journal.Entry::process)
+                .findFirst()
+                .orElse(null));
+  }
+
+  List<Load> loads(CacheSpec spec) {
+    return loads(spec, WallClock.micros());
+  }
+
+  List<Load> loads(CacheSpec spec, long cutOffMicros) {
+    return Statistics.loads(journal.entries(), spec, cutOffMicros);
+  }
+
+  /** Warms up the workers by running each strategy with very short loads. */
+  void warmUp(List<WarmUp> warmUps) throws InterruptedException {
+    broadcast(new Instruction.ConfigureSource(1, false, false, false, false, 0));
+    for (WarmUp each : warmUps) {
+      for (int i = 0; i < WARM_UPS; i++) {
+        CacheSpec spec = cacheSpec("warm-up-" + i + each.strategy());
+        seedExpired(each.strategy(), spec);
+        startRound(each.strategy(), spec, each.callers(), 1, false, each.timeoutMillis()).await();
+      }
+    }
+  }
+
+  /** Stops MONITOR, which slows Redis down, until {@link #startCountingCommands()}. */
+  void stopCountingCommands() {
+    if (commandCounter != null) {
+      commandCounter.suspend();
+    }
+  }
+
+  void startCountingCommands() throws InterruptedException {
+    if (commandCounter != null) {
+      commandCounter.begin();
+    }
+  }
+
+  /** Returns the number of commands since {@link #startCountingCommands()}, or null if unknown. */
+  @Nullable Long commandCount() throws InterruptedException {
+    return commandCounter == null ? null : commandCounter.end();
+  }
+
+  /** Like {@link #commandCount()}, but tolerates the loss of the killed server (host:port). */
+  @Nullable Long commandCountAfterKill(String killed) throws InterruptedException {
+    return commandCounter == null ? null : commandCounter.endAfterKill(killed);
+  }
+}

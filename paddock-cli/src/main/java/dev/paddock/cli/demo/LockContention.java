@@ -1,0 +1,89 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import dev.paddock.testkit.internal.WallClock;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An experiment in which callers compete for a lock that expires before their load ends. It runs
+ * with identical settings for each release method; {@link HandWrittenReader.LockOnly} explains the
+ * difference.
+ */
+final class LockContention implements Experiment {
+  /** The duration of the experiment, as a multiple of the load time. */
+  static final int DURATION_IN_LOADS = 15;
+
+  private final String name;
+  private final Strategy strategy;
+  private final String summary;
+  private final Function<Settings, String> expected;
+  private final BiFunction<List<Load>, Long, Verdict> evaluator;
+
+  LockContention(
+      String name,
+      Strategy strategy,
+      String summary,
+      Function<Settings, String> expected,
+      BiFunction<List<Load>, Long, Verdict> evaluator) {
+    this.name = name;
+    this.strategy = strategy;
+    this.summary = summary;
+    this.expected = expected;
+    this.evaluator = evaluator;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public String summary() {
+    return summary;
+  }
+
+  @Override
+  public String expectedOutcome(Settings settings) {
+    return "lock contention, no cache: " + expected.apply(settings);
+  }
+
+  @Override
+  public Set<Strategy> strategies() {
+    return Set.of(strategy);
+  }
+
+  @Override
+  public RunResult run(ExperimentContext context) throws InterruptedException {
+    CacheSpec spec = context.cacheSpec(name);
+    context.useRandomLoadTimes();
+    context.startCountingCommands();
+    Round round = context.readUntilStopped(strategy, spec);
+    WallClock.sleepUntil(
+        round.startAtMicros()
+            + TimeUnit.MILLISECONDS.toMicros(DURATION_IN_LOADS * context.settings().loadMillis()));
+    round.stop();
+    Round.Result result = round.await();
+    @Nullable Long commands = context.commandCount();
+    List<Load> loads = context.loads(spec);
+    return RunResult.of(
+        loads,
+        result.readResults(),
+        0,
+        commands,
+        result.longestStallMillis(),
+        evaluator.apply(loads, context.settings().leaseMillis()));
+  }
+
+  @Override
+  public Workload workload() {
+    return Workload.CONTENTION;
+  }
+}

@@ -1,0 +1,129 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** The worker processes. They are reused across experiments, and replaced when killed. */
+final class WorkerPool implements AutoCloseable {
+  private final Journal journal;
+  private final PrintStream stderr;
+  private final String redisUri;
+  private final String prefix;
+  private volatile List<Long> redisPids;
+  private final List<WorkerProcess> workers = new CopyOnWriteArrayList<>();
+  private final ReentrantLock startLock = new ReentrantLock();
+  private boolean killed;
+
+  WorkerPool(
+      Journal journal, PrintStream stderr, String redisUri, String prefix, List<Long> redisPids) {
+    this.journal = journal;
+    this.stderr = stderr;
+    this.redisUri = redisUri;
+    this.prefix = prefix;
+    this.redisPids = redisPids;
+  }
+
+  /**
+   * Starts workers until {@code processes} are alive, waits until they are ready, and returns the
+   * new ones.
+   */
+  List<WorkerProcess> growTo(int processes) throws IOException, InterruptedException {
+    List<WorkerProcess> started = new ArrayList<>();
+    for (int i = 0; i < processes; i++) {
+      if (i == workers.size() || !workers.get(i).isAlive()) {
+        started.add(start(i));
+      }
+    }
+    journal.await(
+        "ready signal from all new processes",
+        entries ->
+            entries.stream().filter(entry -> entry.message() instanceof WorkerMessage.Ready).count()
+                    >= started.size()
+                ? Boolean.TRUE
+                : null);
+    return started;
+  }
+
+  private WorkerProcess start(int number) throws IOException {
+    startLock.lock();
+    try {
+      if (killed) {
+        throw new DemoException("the processes have been stopped");
+      }
+      WorkerProcess worker =
+          WorkerProcess.start(
+              new Instruction.Init(number, redisUri, prefix, redisPids, journal.isWatched()),
+              journal,
+              stderr);
+      if (number == workers.size()) {
+        workers.add(worker);
+      } else {
+        workers.set(number, worker);
+      }
+      return worker;
+    } finally {
+      startLock.unlock();
+    }
+  }
+
+  /** Sends the workers the current server PIDs, which they kill if the coordinator dies. */
+  void updateServerPids(List<Long> pids) {
+    redisPids = pids;
+    workers().stream()
+        .filter(WorkerProcess::isAlive)
+        .forEach(worker -> worker.send(new Instruction.UpdateServerPids(pids)));
+  }
+
+  List<WorkerProcess> workers() {
+    return List.copyOf(workers);
+  }
+
+  WorkerProcess worker(int number) {
+    return workers.get(number);
+  }
+
+  /** Stops workers until at most {@code processes} remain. */
+  void shrinkTo(int processes) {
+    List<WorkerProcess> all = workers();
+    if (processes < all.size()) {
+      List<WorkerProcess> ending = all.subList(processes, all.size());
+      ending.forEach(WorkerProcess::requestExit);
+      ending.forEach(WorkerProcess::awaitExit);
+      workers.removeAll(ending);
+    }
+  }
+
+  /** Kills all workers without waiting for them. */
+  void destroy() {
+    workers().forEach(WorkerProcess::destroy);
+    workers.clear();
+  }
+
+  /** Kills all workers, waits for them to exit, and prevents new ones from starting. */
+  void kill() {
+    startLock.lock();
+    try {
+      killed = true;
+      List<WorkerProcess> ending = workers();
+      destroy();
+      ending.forEach(WorkerProcess::awaitExit);
+    } finally {
+      startLock.unlock();
+    }
+  }
+
+  @Override
+  public void close() {
+    workers().forEach(WorkerProcess::requestExit);
+    workers().forEach(WorkerProcess::awaitExit);
+    workers.clear();
+  }
+}

@@ -1,0 +1,211 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.lease;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.LeaseInspection;
+import dev.paddock.LeaseLock;
+import dev.paddock.PaddockException;
+import dev.paddock.StoreException;
+import dev.paddock.cli.tool.Address;
+import dev.paddock.cli.tool.MasterConnections;
+import dev.paddock.cli.tool.Terminal;
+import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.StoredForm.Role;
+import dev.paddock.redis.StoredForm.StoredKey;
+import dev.paddock.spi.LeaseStore;
+import dev.paddock.spi.LeaseStoreFactory;
+import io.lettuce.core.KeyScanCursor;
+import io.lettuce.core.RedisException;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.ScanArgs;
+import io.lettuce.core.ScanCursor;
+import io.lettuce.core.api.StatefulRedisConnection;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Accesses leases through Paddock's store, and their keys and wait queues directly in Redis. */
+final class LeaseInspector implements AutoCloseable {
+  private static final int BATCH_SIZE = 1_000;
+
+  private final Address address;
+  private final Duration timeout;
+  private final LeaseLock lock;
+  private final LeaseStore store;
+  private final MasterConnections masters;
+
+  private LeaseInspector(
+      Address address,
+      Duration timeout,
+      LeaseLock lock,
+      LeaseStore store,
+      MasterConnections masters) {
+    this.address = address;
+    this.timeout = timeout;
+    this.lock = lock;
+    this.store = store;
+    this.masters = masters;
+  }
+
+  /**
+   * Connects to Redis.
+   *
+   * @throws PaddockException if no server is usable
+   * @throws IllegalArgumentException if the address is not valid for leases
+   */
+  static LeaseInspector open(Address address, Duration timeout, Duration longestLease) {
+    LeaseStoreFactory factory = address.inspectionStore(longestLease);
+    AtomicReference<@Nullable LeaseStore> opened = new AtomicReference<>();
+    LeaseLock lock =
+        LeaseLock.newBuilder()
+            .connectTimeout(timeout)
+            .commandTimeout(timeout)
+            .store(
+                (environment, options) -> {
+                  LeaseStore store = factory.open(environment, options);
+                  opened.set(store);
+                  return store;
+                })
+            .build();
+    return new LeaseInspector(
+        address,
+        timeout,
+        lock,
+        requireNonNull(opened.get()),
+        new MasterConnections(address, timeout));
+  }
+
+  void warnOfReplica(Terminal terminal) {
+    masters.warnOfReplica(terminal);
+  }
+
+  LeaseView inspect(String name) {
+    LeaseInspection inspection;
+    try {
+      inspection = lock.inspect(name).join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof PaddockException known) {
+        throw known;
+      }
+      throw e;
+    }
+    return new LeaseView(
+        inspection, countWaiters(name), address.isRedlock(), System.currentTimeMillis());
+  }
+
+  /** Merges the current primary's view of a lease with that of a former primary. */
+  static LeaseView merge(LeaseView current, LeaseView former) {
+    return new LeaseView(
+        current.inspection().beside(former.inspection()),
+        current.waiting(),
+        current.redlock(),
+        current.atMillis());
+  }
+
+  /** Releases the lease if {@code owner} holds it, and returns whether it did. */
+  boolean release(String name, String owner) throws InterruptedException {
+    try {
+      return store
+          .release(name, owner)
+          .toCompletableFuture()
+          // Allow extra time, because a Redlock applies its own timeout to each server.
+          .get(2 * timeout.toMillis() + 1_000, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof PaddockException known
+          ? known
+          : new StoreException("the release failed", e, true);
+    } catch (TimeoutException e) {
+      throw new StoreException(
+          "the release timed out and its outcome is unknown: check with lease show", e, true);
+    }
+  }
+
+  /** Returns the number of processes queued for the lease, or null if no server responds. */
+  private @Nullable Integer countWaiters(String name) {
+    byte[] queueField = "q".getBytes(UTF_8);
+    if (!address.isRedlock()) {
+      byte[] key = StoredForm.leaseKey(name);
+      try {
+        return StoredForm.waiting(masters.forKey(key).sync().hget(key, queueField));
+      } catch (PaddockException | RedisException e) {
+        // The lease inspection already reports this error.
+        return null;
+      }
+    }
+    Integer most = null;
+    for (RedisURI uri : address.redisUris()) {
+      try {
+        byte[] field =
+            masters.connect(uri).sync().hget(StoredForm.redlockLeaseKey(name), queueField);
+        int waiting = field == null || field.length == 0 ? 0 : 1;
+        most = most == null ? waiting : Math.max(most, waiting);
+      } catch (PaddockException | RedisException e) {
+        // The lease inspection already reports this error. Try the other servers.
+        masters.disconnect(uri);
+      }
+    }
+    return most;
+  }
+
+  record ScanResult(List<String> names, boolean complete) {}
+
+  /** Finds lease names by scanning about {@code limit} keys on each server. */
+  ScanResult scanNames(long limit, Terminal terminal) {
+    TreeSet<String> names = new TreeSet<>();
+    boolean complete = true;
+    try {
+      for (StatefulRedisConnection<byte[], byte[]> one : masters.all()) {
+        complete &= scanServer(one, limit, names, terminal);
+      }
+    } finally {
+      terminal.endProgress();
+    }
+    return new ScanResult(List.copyOf(names), complete);
+  }
+
+  private boolean scanServer(
+      StatefulRedisConnection<byte[], byte[]> connection,
+      long limit,
+      Set<String> names,
+      Terminal terminal) {
+    Role wanted = address.isRedlock() ? Role.REDLOCK_LEASE : Role.LEASE;
+    String pattern = address.isRedlock() ? "pdk:{redlock}:l:*" : "pdk:lease:*";
+    ScanArgs args = ScanArgs.Builder.limit(BATCH_SIZE).match(pattern);
+    ScanCursor cursor = ScanCursor.INITIAL;
+    long scanned = 0;
+    do {
+      KeyScanCursor<byte[]> batch = connection.sync().scan(cursor, args);
+      for (byte[] key : batch.getKeys()) {
+        StoredKey stored = StoredForm.key(key);
+        byte[] own = address.isRedlock() ? key : StoredForm.leaseKey(stored.name());
+        // Ignore a key that resembles a lease but is not where Paddock would store that name.
+        if (stored.role() == wanted && Arrays.equals(key, own)) {
+          names.add(stored.name());
+        }
+      }
+      scanned += BATCH_SIZE;
+      cursor = batch;
+      terminal.progress("scanned about " + scanned + " keys, " + names.size() + " leases so far");
+    } while (!cursor.isFinished() && scanned < limit);
+    return cursor.isFinished();
+  }
+
+  @Override
+  public void close() {
+    masters.close();
+    lock.close();
+  }
+}

@@ -1,0 +1,46 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.soak;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** The sizes and durations shared by the workloads and their checks. */
+final class Parameters {
+  /** The number of cache keys. Odd-numbered keys may be served stale. */
+  static final int KEYS = 6;
+
+  static final int CALLERS = 8;
+  static final Duration TIME_TO_LIVE = Duration.ofMillis(1500);
+  static final Duration SERVE_STALE_FOR = Duration.ofSeconds(2);
+  static final Duration FILL_LEASE = Duration.ofSeconds(1);
+  static final Duration COOL_DOWN = Duration.ofMillis(200);
+  static final Duration MAX_WAIT = Duration.ofSeconds(2);
+  static final Duration COMMAND_TIMEOUT = Duration.ofMillis(500);
+  static final int LOAD_MILLIS_MIN = 50;
+  static final int LOAD_MILLIS_MAX = 200;
+
+  static final int REGISTERS = 2;
+  static final Duration LEASE = Duration.ofSeconds(2);
+
+  /** The Redlock's maximum lease duration, for which a restarted server may not vote. */
+  static final Duration LONGEST_LEASE = Duration.ofSeconds(3);
+
+  /** The longest that a call may take, excluding stalls of its process. */
+  static final Duration MAX_CALL_TIME =
+      MAX_WAIT
+          .plusMillis(LOAD_MILLIS_MAX)
+          .plus(COMMAND_TIMEOUT)
+          .plus(/* scheduling */ Duration.ofMillis(500));
+
+  /** The interval between heartbeats, which detect stalls. */
+  static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(20);
+
+  private Parameters() {}
+
+  static double seconds(long nanos) {
+    return Math.round(nanos / (double) TimeUnit.MILLISECONDS.toNanos(1)) / 1000.0;
+  }
+}

@@ -1,0 +1,107 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.tool;
+
+import java.io.Console;
+import java.io.PrintWriter;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+
+/**
+ * Writes a command's results to standard output, and everything else to standard error. Colors and
+ * progress appear only on a terminal. NO_COLOR turns colors off, and CLICOLOR_FORCE=1 turns them
+ * on. Not thread-safe.
+ */
+public final class Terminal {
+  private static final int PROGRESS_WIDTH = 78;
+
+  private final PrintWriter out;
+  private final PrintWriter err;
+  private final boolean interactive;
+  private final boolean colors;
+  private boolean progressVisible;
+
+  public Terminal(PrintWriter out, PrintWriter err, boolean interactive, boolean colors) {
+    this.out = out;
+    this.err = err;
+    this.interactive = interactive;
+    this.colors = colors;
+  }
+
+  public static Terminal of(CommandLine command) {
+    boolean interactive = isTerminal();
+    boolean forced = "1".equals(System.getenv("CLICOLOR_FORCE"));
+    return new Terminal(
+        command.getOut(),
+        command.getErr(),
+        interactive,
+        (interactive || forced) && Ansi.AUTO.enabled());
+  }
+
+  /** Detects a terminal. Since Java 22, a console can exist without one. */
+  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
+  private static boolean isTerminal() {
+    Console console = System.console();
+    if (console == null) {
+      return false;
+    }
+    try {
+      return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
+    } catch (NoSuchMethodException e) {
+      return true;
+    } catch (ReflectiveOperationException e) {
+      return false;
+    }
+  }
+
+  public void println(String line) {
+    endProgress();
+    out.println(line);
+    out.flush();
+  }
+
+  public void printError(String line) {
+    endProgress();
+    err.println(line);
+    err.flush();
+  }
+
+  /** Shows a progress line, which the next output overwrites. Does nothing without a terminal. */
+  public void progress(String text) {
+    if (interactive) {
+      String cut = text.length() > PROGRESS_WIDTH ? text.substring(0, PROGRESS_WIDTH) : text;
+      err.print("\r" + cut + " ".repeat(PROGRESS_WIDTH - cut.length()) + "\r");
+      err.flush();
+      progressVisible = true;
+    }
+  }
+
+  /** Erases the progress line. */
+  public void endProgress() {
+    if (progressVisible) {
+      err.print("\r" + " ".repeat(PROGRESS_WIDTH) + "\r");
+      err.flush();
+      progressVisible = false;
+    }
+  }
+
+  /** Applies a picocli style such as {@code fg(green)} or {@code bold}, if colors are enabled. */
+  public String styled(String style, String text) {
+    return colors ? Ansi.ON.string("@|" + style + " " + text + "|@") : text;
+  }
+
+  /** Asks a yes-or-no question. Returns null if there is no terminal. */
+  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
+  public @Nullable Boolean confirm(String question) {
+    Console console = interactive ? System.console() : null;
+    if (console == null) {
+      return null;
+    }
+    endProgress();
+    String answer = console.readLine("%s [y/N] ", question);
+    return answer != null && (answer.strip().equals("y") || answer.strip().equals("yes"));
+  }
+}

@@ -1,0 +1,98 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.advise;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class PrometheusScrapeTest {
+  private static String pick(Random random, String... choices) {
+    return choices[random.nextInt(choices.length)];
+  }
+
+  private static String sample(Random random, String cache, int count) {
+    String escaped = cache.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    return pick(random, "paddock_read_total{", " paddock_read_total { ", "{\"paddock.read_total\",")
+        + pick(random, "", "result=\"hit\",", "\"a.b\"=\"cache=\\\"x\\\"\", ")
+        + pick(random, "cache=\"", "cache = \"")
+        + escaped
+        + pick(random, "\"} ", "\",}\t")
+        + count
+        + pick(random, "", ".0", "0E-1")
+        + pick(random, "", " 1700000000000", " 1700000000.5")
+        + pick(random, "", " # {cache=\"other\"} 1.0", " # {trace_id=\"}\"} 1.0 1700000000.5");
+  }
+
+  @Test
+  void randomSamples_areReadAsWritten() {
+    Random random = new Random(1);
+    for (int i = 0; i < 2_000; i++) {
+      String cache =
+          Stream.generate(
+                  () -> pick(random, "n", "é", "\\", "\"", "\n", "} 3", " # {", ",", "=", "\u2028"))
+              .limit(1 + random.nextInt(6))
+              .collect(Collectors.joining());
+      int count = random.nextInt(1_000_000);
+      String line = sample(random, cache, count);
+      PrometheusScrape scrape = new PrometheusScrape(List.of(line, "# EOF"));
+
+      assertThat(scrape.caches()).as(line).containsExactly(cache);
+      assertThat(scrape.reads(cache)).as(line).isEqualTo(count);
+    }
+  }
+
+  @Test
+  void randomSamples_missingADelimiter_areRejectedWithTheLine() {
+    Random random = new Random(2);
+    for (int i = 0; i < 1_000; i++) {
+      String line =
+          sample(random, "posts", 7).replaceFirst(pick(random, "\\{", "}", "=", "\""), "");
+
+      assertThatIllegalArgumentException()
+          .as(line)
+          .isThrownBy(() -> new PrometheusScrape(List.of("", line)))
+          .withMessageStartingWith("line 2 ");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"5d", "5,5", "NaN", "-1", "+Inf", ""})
+  void counter_thatIsNoCount_isRejected(String value) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new PrometheusScrape(List.of("paddock_read_total{cache=\"p\"} " + value)))
+        .withMessageStartingWith("line 1 ");
+  }
+
+  @Test
+  void concatenatedScrapes_areNotAddedUp() {
+    String line = "paddock_read_total{cache=\"p\"} 5";
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new PrometheusScrape(List.of(line, line)))
+        .withMessageContaining("line 2 repeats");
+    PrometheusScrape federated =
+        new PrometheusScrape(
+            List.of(
+                "process_uptime_seconds{instance=\"a\"} 5",
+                "process_uptime_seconds{instance=\"b\"} 9"));
+    assertThatIllegalArgumentException()
+        .isThrownBy(federated::uptime)
+        .withMessageContaining("2 processes");
+  }
+
+  @Test
+  void otherMetrics_mayHaveLongLabelsAndSpecialValues() {
+    List<String> lines =
+        List.of("x{a=\"" + "b\\n".repeat(50_000) + "\"} NaN", "y -Inf", "process_uptime_seconds 6");
+    assertThat(new PrometheusScrape(lines).uptime()).isEqualTo(6);
+  }
+}
