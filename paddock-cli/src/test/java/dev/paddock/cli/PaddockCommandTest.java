@@ -127,7 +127,8 @@ final class PaddockCommandTest {
   @Test
   void demo_topologyAndRedis_areRefused() {
     assertThat(execute("demo", "--topology=cluster", "--redis=redis://localhost")).isEqualTo(2);
-    assertThat(err.toString()).startsWith("--topology says which servers to start, and --redis");
+    assertThat(err.toString())
+        .startsWith("--topology and --redis are mutually exclusive: the first");
   }
 
   @ParameterizedTest

@@ -128,7 +128,7 @@ final class AdviseCommandTest {
         "--requests-per-second=5 --load-p50=2s --load-p99=1s|1 s is less than 2 s",
         "--requests-per-second=5 --load-p50=2s --processes=0|--processes must be at least 1, is 0",
         "--requests-per-second=5 --load-p50=2s --beta=11|--beta must be between 0 and 10, is 11",
-        "--requests-per-second=5 --load-p50=2s --share=0.5|go with --metrics"
+        "--requests-per-second=5 --load-p50=2s --share=0.5|require --metrics"
       })
   void badOptions_areRefusedWithTheReason(String args, String reason) {
     assertThat(execute(args.split(" ", -1))).isEqualTo(2);

@@ -182,7 +182,8 @@ final class DoctorIT {
           .contains("warning  replica", "min-replicas-to-write 0");
 
       Ran named = doctorOf(replica);
-      assertThat(named.out()).contains("FAULT    role", "it is a replica of", "name the primary");
+      assertThat(named.out())
+          .contains("FAULT    role", "it is a replica of", "connect to the primary");
       assertThat(named.exitCode()).isEqualTo(2);
 
       replica.pause();
@@ -201,7 +202,7 @@ final class DoctorIT {
         assertThat(lagging.out())
             .containsPattern("(warning|FAULT  )  replica       last seen \\d+ s ago")
             .contains("warning  connection", "127.0.0.1:" + replica.port())
-            .contains("nothing fails meanwhile")
+            .contains("Paddock works without it")
             .doesNotContain("no lease is granted");
         assertThat(lagging.exitCode())
             .isEqualTo(lagging.out().contains("FAULT    replica") ? 2 : 1);
