@@ -75,7 +75,9 @@ public final class CompletionCommand implements Callable<Integer> {
           "install",
           options(List.of("--help"), List.of()),
           "test",
-          options(List.of("--help", "--lint", "--ci", "--full", "--no-lint"), List.of("--module")));
+          options(
+              List.of("--help", "--lint", "--ci", "--full", "--no-lint"),
+              List.of("--module", "--repeat")));
 
   private static Map<String, Boolean> options(List<String> flags, List<String> valued) {
     Map<String, Boolean> all = new TreeMap<>();
