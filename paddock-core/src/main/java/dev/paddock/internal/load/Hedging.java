@@ -408,6 +408,7 @@ final class Hedging<K, V> {
       policy.loaded(
           requireNonNull(ended.sponsor),
           ended.loadNanos(),
+          requireNonNull(note).usualMillis(),
           hedges > 0 || outcome == FillOutcome.STORED_LATE);
     }
   }

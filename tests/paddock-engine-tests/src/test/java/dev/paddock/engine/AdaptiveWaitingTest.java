@@ -204,14 +204,29 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void keyThatIsAlwaysSlow_isHedgedOnlyOnce() {
+  void oneStall_doesNotDelayTheNextHedge() {
     Node node = node();
-    for (int expiry = 0; expiry < 3; expiry++) {
+    fleet.source.takes = ofSeconds(6);
+    herd(PLAIN);
+    fleet.advance(ofSeconds(20));
+    node.invalidate("k");
+
+    start(node, HUNG, PLAIN);
+    List<Answer> waiters = herd(PLAIN);
+    fleet.advance(ofSeconds(30));
+
+    assertAnswered(waiters, "v1", ofSeconds(2));
+  }
+
+  @Test
+  void keyThatIsAlwaysSlow_soonStopsBeingHedged() {
+    Node node = node();
+    for (int loads : List.of(3, 3, 2, 1, 1)) {
       loaders.clear();
       fleet.source.takes = ofSeconds(5);
       herd(PLAIN);
       fleet.advance(Duration.ofMinutes(2));
-      assertThat(loaders).hasSize(expiry == 0 ? 3 : 1);
+      assertThat(loaders).hasSize(loads);
 
       fleet.source.takes = Fleet.LOAD;
       for (int i = 0; i < 20; i++) {
