@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * {@code get}. Asynchronous calls, background refreshes, caches with a load timeout and batches of
  * single reads run it on Paddock's executor instead. Interrupting a caller or cancelling its future
  * does not affect other callers, one of which takes over an interrupted load. Callers that share a
- * load get the same object and must not modify it, unless {@link CacheBuilder#copyValues} is set.
+ * load get separate copies of its value; see {@link CacheBuilder#copyValues}.
  *
  * <p><b>Errors.</b> If a loader throws an {@link Error} on its caller's thread, that caller gets it
  * unwrapped. Asynchronous callers and others that share the load get it as the cause of a {@link

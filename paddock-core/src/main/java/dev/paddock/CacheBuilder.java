@@ -8,7 +8,6 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.Limits;
 import java.time.Duration;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class CacheBuilder<K, V> {
   private final String name;
   private final Codec<V> codec;
-  private final Function<CacheConfiguration<K, V>, Cache<K, V>> open;
+  private final Opener<K, V> open;
   private @Nullable KeyFormat<? super K> keyFormat;
   private @Nullable Loader<K, V> loader;
   private @Nullable Otherwise<K, V> otherwise;
@@ -82,7 +81,11 @@ public final class CacheBuilder<K, V> {
   private @Nullable Boolean returnWhenQueued;
   private @Nullable Boolean adaptiveWaiting;
 
-  CacheBuilder(String name, Codec<V> codec, Function<CacheConfiguration<K, V>, Cache<K, V>> open) {
+  interface Opener<K, V> {
+    Cache<K, V> apply(CacheConfiguration<K, V> configuration, boolean requiresCopies);
+  }
+
+  CacheBuilder(String name, Codec<V> codec, Opener<K, V> open) {
     this.name = name;
     this.codec = codec;
     this.open = open;
@@ -750,10 +753,13 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether each caller that shares a load gets its own decoded copy of the value. A caller
-   * runs its own loader if the value can't be copied. Near cache hits are still shared.
+   * Sets whether each caller that shares a load gets its own decoded copy of the value, as a hit
+   * does. By default it does, and callers get the same object only if the codec can't copy the
+   * value. Near cache hits are always shared.
    *
-   * @param on false by default: the callers of one load get the same object
+   * @param on false to give all callers of a load the same object. True is stricter than the
+   *     default: a caller runs its own loader if the value can't be copied or its loader skipped
+   *     caching
    * @return this
    * @throws IllegalStateException if it was set before
    */
@@ -940,11 +946,12 @@ public final class CacheBuilder<K, V> {
                 loadLimit,
                 or(refreshOnCaller, false),
                 taskDecorator,
-                or(copyValues, false),
+                or(copyValues, true),
                 or(shareUncachedResults, true),
                 or(maxQueuedInvalidations, 10_000),
                 or(returnWhenQueued, false),
-                or(adaptiveWaiting, false)));
+                or(adaptiveWaiting, false)),
+            or(copyValues, false));
     if (enabled != null) {
       cache.setEnabled(enabled);
     }

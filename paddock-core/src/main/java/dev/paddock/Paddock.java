@@ -88,7 +88,7 @@ public final class Paddock implements AutoCloseable {
    * @throws IllegalArgumentException if the name is malformed
    */
   public <K, V> CacheBuilder<K, V> cache(String name, Codec<V> codec) {
-    return new CacheBuilder<>(checked(name), requireNonNull(codec, "codec"), engine::open);
+    return new CacheBuilder<>(checked(name), requireNonNull(codec, "codec"), engine::openCache);
   }
 
   /**

@@ -32,7 +32,8 @@ final class CacheBuilderTest {
     final List<Boolean> switched = new ArrayList<>();
 
     CacheBuilder<K, V> builder() {
-      return new CacheBuilder<>("name", new NoCodec<>(), this);
+      return new CacheBuilder<>(
+          "name", new NoCodec<>(), (configuration, strict) -> apply(configuration));
     }
 
     CacheConfiguration<K, V> build(UnaryOperator<CacheBuilder<K, V>> options) {

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.jedis.JedisRedis;
@@ -74,6 +75,31 @@ final class BasicsIT {
 
     assertThat(results(herd)).hasSize(60).containsOnly("posts");
     assertThat(loads).hasValue(1);
+  }
+
+  @Test
+  void herd_thatModifiesItsValues_seesNoOtherCallersChange() throws Exception {
+    Paddock paddock =
+        closing(Paddock.newBuilder().store(LettuceRedis.connect(redis.uri())).build());
+    Cache<String, byte[]> prices = paddock.cache("prices", Codecs.bytes()).build();
+    KeyLoader<String, byte[]> loader =
+        key -> {
+          await().atMost(LIMIT).until(() -> Coordinator.of(prices).waits().waiting() == 7);
+          return new byte[] {100};
+        };
+
+    List<Future<String>> herd = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      herd.add(
+          threads.submit(
+              () -> {
+                byte[] price = prices.get(KEY, loader);
+                price[0] = (byte) (price[0] - 10);
+                return "price " + price[0];
+              }));
+    }
+
+    assertThat(results(herd)).hasSize(8).containsOnly("price 90");
   }
 
   @Test

@@ -77,7 +77,7 @@ final class ChoosingPageTest {
     final List<CacheConfiguration<?, ?>> built = new ArrayList<>();
 
     <K, V> CacheBuilder<K, V> cache(String name, Codec<V> codec) {
-      return new CacheBuilder<>(name, codec, this::open);
+      return new CacheBuilder<>(name, codec, (configuration, strict) -> open(configuration));
     }
 
     // The proxy answers to what the examples call, whatever the types.

@@ -23,7 +23,6 @@ import dev.paddock.internal.entry.Barriers;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.limit.LoadGate;
-import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.load.AsyncCall;
 import dev.paddock.internal.load.BlockingCall;
 import dev.paddock.internal.load.CacheParts;
@@ -54,15 +53,11 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   /** Null without a bulk loader. */
   private final @Nullable CoalescedLoads<K, V> coalesced;
 
-  CacheEngine(
-      EngineContext engine,
-      LoadGate gate,
-      @Nullable LoadLimiter limiter,
-      CacheConfiguration<K, V> config) {
-    this.engine = engine;
-    this.config = config;
+  CacheEngine(CacheParts<K, V> parts, LoadGate gate) {
+    this.engine = parts.engine();
+    this.config = parts.config();
     this.defaults = CallOptions.of(config);
-    this.parts = CacheParts.of(engine, config, limiter);
+    this.parts = parts;
     this.reads = new ReadPath<>(parts, gate);
     this.coordinator = new CacheCoordinator<>(parts, reads.flights, defaults, () -> reads.enabled);
     this.changes = new Changes(parts, reads.flights, coordinator);

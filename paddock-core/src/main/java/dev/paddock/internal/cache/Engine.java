@@ -18,6 +18,7 @@ import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.limit.LoadGate;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.LoadLimiters;
+import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.Flight;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
@@ -91,21 +92,20 @@ public final class Engine {
   }
 
   /**
-   * Makes a cache.
+   * Creates a cache.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param configuration its settings
-   * @return the cache
+   * @param requiresCopies whether a waiter runs its own loader if a value cannot be copied
    * @throws IllegalStateException if there is one of that name
    * @throws PaddockClosedException if the engine is closed
    */
-  public <K, V> Cache<K, V> open(CacheConfiguration<K, V> configuration) {
-    return open(context, configuration);
+  public <K, V> Cache<K, V> openCache(
+      CacheConfiguration<K, V> configuration, boolean requiresCopies) {
+    return open(context, configuration, requiresCopies);
   }
 
   /** Builds a cache whose keys and bytes are the application's own, on the same connection. */
-  public <K, V> Cache<K, V> openAdopted(CacheConfiguration<K, V> configuration) {
+  public <K, V> Cache<K, V> openAdopted(
+      CacheConfiguration<K, V> configuration, boolean requiresCopies) {
     building.lock();
     try {
       EngineContext known = adopted;
@@ -113,7 +113,7 @@ public final class Engine {
         known = context.on(gateway.store().adopted());
         adopted = known;
       }
-      return open(known, configuration);
+      return open(known, configuration, requiresCopies);
     } finally {
       building.unlock();
     }
@@ -124,7 +124,8 @@ public final class Engine {
         .map(EngineContext::gateway);
   }
 
-  private <K, V> Cache<K, V> open(EngineContext on, CacheConfiguration<K, V> configuration) {
+  private <K, V> Cache<K, V> open(
+      EngineContext on, CacheConfiguration<K, V> configuration, boolean requiresCopies) {
     if (context.isClosed()) {
       throw new PaddockClosedException("closed: can't create the cache " + configuration.name());
     }
@@ -133,7 +134,7 @@ public final class Engine {
     building.lock();
     try {
       LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
-      cache = new CacheEngine<>(on, gate, limiter, configuration);
+      cache = new CacheEngine<>(CacheParts.of(on, configuration, requiresCopies, limiter), gate);
       space = cache.parts.space();
       if (caches.containsKey(cache.name())) {
         throw new IllegalStateException(

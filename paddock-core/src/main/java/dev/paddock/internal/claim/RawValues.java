@@ -54,6 +54,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
         .keyFormat(new RawValues(confirmLoads))
         .negativeTimeToLive(Duration.ZERO)
         .outageTimeToLive(Duration.ZERO)
+        .copyValues(false)
         .maxValueBytes(Integer.MAX_VALUE)
         .build();
   }

@@ -22,7 +22,11 @@ public final class EntryCoder<V> {
   private final CacheConfiguration<?, V> config;
   private final int schemaVersion;
 
-  public EntryCoder(CacheConfiguration<?, V> config) {
+  /** Whether the application has set {@code copyValues(true)}, so no object may be shared. */
+  public final boolean requiresCopies;
+
+  public EntryCoder(CacheConfiguration<?, V> config, boolean requiresCopies) {
+    this.requiresCopies = requiresCopies;
     this.config = config;
     this.schemaVersion = config.codec().schemaVersion();
     if (schemaVersion < 0 || schemaVersion > 999_999_999) {
@@ -106,7 +110,7 @@ public final class EntryCoder<V> {
     } else if (bytes.length > config.maxValueBytes()) {
       throw tooLarge();
     }
-    return decodePlain(bytes);
+    return decodePlain(requiresCopies ? bytes.clone() : bytes);
   }
 
   public boolean fits(Payload payload) {
@@ -116,7 +120,7 @@ public final class EntryCoder<V> {
   /** Decodes a private copy of a value that this process encoded; null if that fails. */
   public @Nullable V copy(Payload payload) {
     try {
-      return decodePlain(payload.compressed ? inflate(payload.bytes) : payload.bytes);
+      return decodePlain(payload.compressed ? inflate(payload.bytes) : payload.bytes.clone());
     } catch (RuntimeException e) {
       return null;
     }
@@ -125,7 +129,7 @@ public final class EntryCoder<V> {
   private V decodePlain(byte[] bytes) {
     V value;
     try {
-      value = config.codec().decode(config.copyValues() ? bytes.clone() : bytes);
+      value = config.codec().decode(bytes);
     } catch (RuntimeException | OutOfMemoryError e) {
       throw e;
     } catch (Throwable e) {

@@ -37,10 +37,13 @@ public record CacheParts<K, V>(
     @Nullable LoadLimiter limiter) {
 
   public static <K, V> CacheParts<K, V> of(
-      EngineContext engine, CacheConfiguration<K, V> config, @Nullable LoadLimiter limiter) {
+      EngineContext engine,
+      CacheConfiguration<K, V> config,
+      boolean requiresCopies,
+      @Nullable LoadLimiter limiter) {
     CacheEvents events = new CacheEvents(engine, config.name());
     KeySpace space = new KeySpace(config);
-    EntryCoder<V> coder = new EntryCoder<>(config);
+    EntryCoder<V> coder = new EntryCoder<>(config, requiresCopies);
     Duration lag = config.tagLag();
     if (lag != null || config.nearMaximum() > 0) {
       requireCaffeine(config.name());

@@ -312,11 +312,11 @@ public final class FlightTable<K, V> {
     call.execute(
         () -> {
           V copy = payload == null ? null : cache.coder().copy(payload);
-          if (copy == null) {
+          if (copy == null && cache.coder().requiresCopies) {
             ifNotCopied.run();
           } else {
             call.reportShare(cache.events());
-            call.answerHere(LoadedValue.lookup(copy));
+            call.answerHere(LoadedValue.lookup(copy != null ? copy : loaded.value()));
           }
         });
   }

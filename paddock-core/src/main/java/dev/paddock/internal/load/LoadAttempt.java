@@ -208,17 +208,26 @@ final class LoadAttempt<K, V> {
 
   /** Runs where the loader ended. A value that is not stored is encoded to size and copy it. */
   private void encode(LoadRun<K, V> ended) {
-    if (ended.isSkipped()) {
+    if (ended.isSkipped() && !copiesSkippedValues()) {
       return;
     }
     try {
       ended.payload = cache.coder().encode(ended.value());
     } catch (RuntimeException | Error e) {
+      if (ended.isSkipped()) {
+        return;
+      }
       cache.events().unstorable(key, "the codec could not encode a value");
       if (storable) {
         ended.failWith(e);
       }
     }
+  }
+
+  private boolean copiesSkippedValues() {
+    return cache.config().copyValues()
+        && cache.config().shareUncachedResults()
+        && !cache.coder().requiresCopies;
   }
 
   LoadRun<K, V> run() {

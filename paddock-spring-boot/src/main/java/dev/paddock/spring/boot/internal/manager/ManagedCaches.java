@@ -128,6 +128,8 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     unlessSet(() -> builder.tagLag(TAG_LAG));
     unlessSet(() -> builder.coolDown(Duration.ZERO));
     unlessSet(() -> builder.adaptiveWaiting(true));
+    // SpringCache makes its own copies.
+    unlessSet(() -> builder.copyValues(false));
     boolean background =
         setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
     unlessSet(() -> builder.refreshOnCaller(!background));
