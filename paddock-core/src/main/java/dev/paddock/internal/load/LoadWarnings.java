@@ -10,6 +10,7 @@ import dev.paddock.internal.Wording;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Reports extra loads and overloads of one cache: always as an event, and as a warning at most once
- * a minute for each method and kind. Thread-safe.
+ * Logs the extra loads, overloads and slow loads of one cache, at most once a minute for each
+ * method and kind. Each extra load and overload is also an event. Thread-safe.
  */
 public final class LoadWarnings {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -28,7 +29,9 @@ public final class LoadWarnings {
     HEDGED,
     UNSTORED,
     FAILING,
-    OVERLOADED
+    OVERLOADED,
+    MAX_LOAD_TIME,
+    MAX_WAIT
   }
 
   private final CacheParts<?, ?> cache;
@@ -92,6 +95,30 @@ public final class LoadWarnings {
             ? wording.remedy(
                 " If that means an overloaded source, add the type to overloadExceptions.")
             : "");
+  }
+
+  void exceededMaxLoadTime(Call<?, ?> call) {
+    warn(
+        call,
+        Kind.MAX_LOAD_TIME,
+        () ->
+            wording.reword("%s has run for longer than maxLoadTime = ")
+                + cache.config().maxLoadTime()
+                + ", so other callers no longer wait for it. If it is slow but healthy, raise that limit.");
+  }
+
+  void exceededMaxWait(Call<?, ?> call) {
+    Duration maxWait = call.options.maxWait();
+    // Zero asks for an immediate failure, and a load that exceeds maxLoadTime has its own warning.
+    if (!maxWait.isZero() && maxWait.compareTo(cache.config().maxLoadTime()) < 0) {
+      warn(
+          call,
+          Kind.MAX_WAIT,
+          () ->
+              wording.reword("a call failed after waiting for another caller's load for maxWait = ")
+                  + maxWait
+                  + ". If %s is slow but healthy, raise that limit.");
+    }
   }
 
   void keyOverloaded(Call<?, ?> call) {

@@ -9,6 +9,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.Otherwise;
 import java.io.IOException;
 import java.sql.SQLTimeoutException;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the log says about loads that keep failing. */
+/** What the log says about loads that keep failing or take too long. */
 final class LoadWarningsTest extends ClaimLoopFixture {
   private static final Logger LOGGER = Logger.getLogger("dev.paddock");
 
@@ -82,5 +83,42 @@ final class LoadWarningsTest extends ClaimLoopFixture {
 
     assertThat(log).isEmpty();
     assertThat(nodes.get(0).node.events(CacheEvent.SourceOverloaded.class)).isEmpty();
+  }
+
+  @Test
+  void methodThatOutlastsMaxLoadTime_bringsOneWarningThatNamesIt() {
+    start(1);
+    takes = ofSeconds(45);
+
+    herd(40);
+    fleet.advance(ofSeconds(85));
+
+    assertThat(log)
+        .filteredOn(line -> line.contains("raise that limit"))
+        .singleElement()
+        .asString()
+        .contains("find has run for longer than maxLoadTime = PT30S");
+  }
+
+  @Test
+  void waitersThatFailAtMaxWait_bringOneWarningInEachProcess() {
+    fleet.source.takes = ofSeconds(6);
+
+    fleet.node("a").getMany("k", 10);
+    fleet.node("b").getMany("k", 10);
+    fleet.advance(ofSeconds(7));
+
+    assertThat(log).hasSize(2).allMatch(line -> line.contains("maxWait = PT5S"));
+  }
+
+  @Test
+  void waitersThatHaveAFallbackOrNeverWait_bringNoWarning() {
+    fleet.source.takes = ofSeconds(6);
+
+    fleet.node("a", b -> b.otherwise(Otherwise.fallback(key -> "default"))).getMany("k", 10);
+    fleet.node("b", b -> b.maxWait(ofSeconds(0))).getMany("k", 10);
+    fleet.advance(ofSeconds(7));
+
+    assertThat(log).isEmpty();
   }
 }
