@@ -256,8 +256,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public CompletableFuture<?> releaseLeases() {
-    return CompletableFuture.allOf(
-        flights.all().stream().map(flight -> flight.stop(false)).toArray(CompletableFuture[]::new));
+    return flights.releaseLeases();
   }
 
   @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.

@@ -112,16 +112,21 @@ public final class LoadLimiter {
     execute(lease::reportSoon);
   }
 
-  CompletableFuture<Boolean> stop() {
+  /**
+   * Returns the unused permits and leaves the fleet, because the process is stopping.
+   *
+   * @param permanently false to join again with the next load
+   */
+  public CompletableFuture<Boolean> leave(boolean permanently) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     CompletableFuture<Boolean> reserveDone = new CompletableFuture<>();
     execute(
         () -> {
-          lease.stop(done);
+          lease.leave(permanently, done);
           if (reserve == null) {
             reserveDone.complete(true);
           } else {
-            reserve.stop(reserveDone);
+            reserve.leave(permanently, reserveDone);
           }
         });
     return done.thenCombine(reserveDone, Boolean::logicalAnd);

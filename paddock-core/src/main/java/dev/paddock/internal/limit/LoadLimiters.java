@@ -53,6 +53,6 @@ public final class LoadLimiters {
 
   /** Returns unused permits because the process is stopping. */
   public List<CompletableFuture<Boolean>> stop() {
-    return byName.values().stream().map(LoadLimiter::stop).toList();
+    return byName.values().stream().map(limiter -> limiter.leave(true)).toList();
   }
 }

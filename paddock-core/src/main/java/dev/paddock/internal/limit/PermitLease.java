@@ -197,8 +197,9 @@ final class PermitLease {
         SUSPICION_NANOS);
   }
 
-  void stop(CompletableFuture<Boolean> done) {
-    leaving = true;
+  /** See {@link LoadLimiter#leave}. */
+  void leave(boolean permanently, CompletableFuture<Boolean> done) {
+    leaving |= permanently;
     if (unsupported || !(member || inProgress)) {
       rest();
       done.complete(true);
@@ -233,7 +234,9 @@ final class PermitLease {
         wanted,
         waits,
         member ? processes : 0,
-        leaving ? 0 : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
+        leaving || !stopping.isEmpty()
+            ? 0
+            : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
   }
 
   void report(int running, int foreground, int wanted, List<String> waits) {
@@ -266,7 +269,11 @@ final class PermitLease {
                   } else {
                     onFailure(lastTry);
                   }
-                  if (engine.isClosed()) {
+                  if (!stops.isEmpty() && stopping.isEmpty() && isIdle()) {
+                    // Another report would join the fleet again.
+                    due = false;
+                    rest();
+                  } else if (engine.isClosed()) {
                     rest();
                   }
                   stops.forEach(done -> done.complete(true));

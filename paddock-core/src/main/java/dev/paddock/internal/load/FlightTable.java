@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -89,6 +90,16 @@ public final class FlightTable<K, V> {
     if (cache.limiter() != null) {
       cache.limiter().suspectOutage();
     }
+  }
+
+  /** Releases the fill leases and the unused permits. Running loads continue. */
+  public CompletableFuture<?> releaseLeases() {
+    List<CompletableFuture<?>> releases = new ArrayList<>();
+    all().forEach(flight -> releases.add(flight.stop(false)));
+    if (cache.limiter() != null) {
+      releases.add(cache.limiter().leave(false));
+    }
+    return CompletableFuture.allOf(releases.toArray(CompletableFuture[]::new));
   }
 
   public Collection<Flight<K, V>> all() {

@@ -17,6 +17,7 @@ import dev.paddock.Otherwise;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -355,5 +356,37 @@ final class LoadLimitTest extends LoadLimitSuite {
     assertThatThrownBy(() -> new LoadLimit(name, permits, ofMillis(millis)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(culprit);
+  }
+
+  @Test
+  void releasingLeases_leavesTheLimit_soThatClosingSendsNothing() {
+    Node a = node("a", 4);
+    Node b = node("b", 4);
+    cold(a, 4);
+    pass(300);
+
+    // Once for each cache on the limit.
+    var unused = Coordinator.of(a.cache).releaseLeases();
+    fleet.env.await(Coordinator.of(a.cache).releaseLeases(), ofMillis(100));
+    pass(10);
+    assertThat(state(b).share()).isEqualTo(4);
+    fleet.redis.resetCommandCounts();
+    pass(2_000);
+    a.close();
+
+    assertThat(fleet.commands()).isZero();
+  }
+
+  @Test
+  void loadAfterReleasingLeases_joinsTheLimitAgain() {
+    Node a = node("a", 4);
+    Node b = node("b", 4);
+    fleet.env.await(Coordinator.of(a.cache).releaseLeases(), ofMillis(100));
+
+    Answer answer = a.get("k");
+    pass(2_000);
+
+    assertThat(answer.value()).isEqualTo("v1");
+    assertThat(state(b).share()).isEqualTo(2);
   }
 }
