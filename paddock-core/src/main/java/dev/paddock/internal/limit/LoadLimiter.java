@@ -49,6 +49,9 @@ public final class LoadLimiter {
   /** Loads with a connection go first, but only this many in a row, so that others get a turn. */
   private static final int MAX_OVERTAKES = 3;
 
+  /** The recent timeouts of all caches that share this limit. */
+  public final WastedTime wasted;
+
   final LoadLimit limit;
   private final String cache;
   final EngineContext engine;
@@ -91,6 +94,7 @@ public final class LoadLimiter {
 
   LoadLimiter(EngineContext engine, String cache, LoadLimit limit) {
     this.engine = engine;
+    this.wasted = new WastedTime(engine.env());
     this.limit = limit;
     this.cache = cache;
     this.lease = new PermitLease(engine, cache, limit, false, this::execute, this::onAnswer);

@@ -180,4 +180,45 @@ final class PermitWaitTest extends ClaimLoopFixture {
         .hasSize(20)
         .allMatch(call -> call.answer.equals("value"));
   }
+
+  /** Requests are numbered by cache. */
+  private void startWithSharedLimit(int caches) {
+    startWithLimit(1);
+    for (int i = 1; i < caches; i++) {
+      nodes.add(
+          nodes
+              .get(0)
+              .withCache(
+                  "table" + i,
+                  builder ->
+                      limit.apply(
+                          builder
+                              .adaptiveWaiting(true)
+                              .coolDown(Duration.ZERO)
+                              .maxWait(ofSeconds(30)))));
+    }
+  }
+
+  @Test
+  void sourceThatIsDown_holdsTheCallsOfTwelveCachesForAFewTimeouts() {
+    startWithSharedLimit(12);
+    source = load -> new SQLTimeoutException();
+
+    List<Request> calls = send(ofSeconds(20), i -> request(i, "k" + i));
+
+    assertFailedWithin(calls, TIMEOUT.multipliedBy(4).plusMillis(200));
+  }
+
+  @Test
+  void cacheThatAlwaysTimesOut_failsNoCallOfAnotherCacheOnItsLimit() {
+    startWithSharedLimit(2);
+    outcome = call -> call.key.startsWith("slow") ? new SQLTimeoutException() : "value";
+
+    List<Request> calls =
+        send(ofSeconds(20), i -> i % 5 == 0 ? request(1, "k" + i) : request(0, "slow" + i));
+    fleet.advance(ofSeconds(30));
+
+    calls.removeIf(call -> call.key.startsWith("slow"));
+    assertOwnOutcomes(calls, TIMEOUT.multipliedBy(3));
+  }
 }

@@ -20,6 +20,9 @@ final class LimitRules {
   private static final int LONGEST_CALL_TIMEOUTS = 5;
   private static final int IN_PROGRESS_TIMEOUTS = 3;
 
+  /** How much longer a call waits if only other caches on its limit have timed out. */
+  private static final int SHARED_EXTRA_TIMEOUTS = 2;
+
   /** Timeouts are rare if fewer than one in so many loads of a process has one. */
   private static final int RARE_LOADS = 20;
 
@@ -75,13 +78,16 @@ final class LimitRules {
 
   /** Without Paddock, each call would end after one timeout. */
   private void checkOutage(long noticed, long end) {
+    long extra = limit.caches() > 1 ? SHARED_EXTRA_TIMEOUTS * timeout : 0;
+    // A call may queue twice: for another caller's load, and then for its own.
+    long longest = LONGEST_CALL_TIMEOUTS * timeout + 2 * extra;
     for (TrafficCall call : history.calls) {
       long now = call.start;
-      if (Math.min(call.answered, end) > Math.max(noticed, now + LONGEST_CALL_TIMEOUTS * timeout)) {
+      if (Math.min(call.answered, end) > Math.max(noticed, now + longest)) {
         world.violate(Invariant.I44, call + " took " + millis(call.answered - now));
       } else if (noticed <= now && now < end) {
         long inProgress = history.inProgressAt(now);
-        long since = now - IN_PROGRESS_TIMEOUTS * timeout;
+        long since = now - IN_PROGRESS_TIMEOUTS * timeout - extra;
         if (inProgress > count(other -> since < other.start && other.start <= now)) {
           world.violate(Invariant.I44, inProgress + " calls were in progress at " + millis(now));
         }
@@ -93,7 +99,8 @@ final class LimitRules {
     long now = call.answered;
     if (now - call.missed < TrafficWorld.MAX_WAIT.toNanos() - SLACK
         && !mayHaveFoundQueueFull(call)
-        && !keepsTimingOut(call)
+        && !keepsTimingOut(call, load -> sharesCache(load, call))
+        && !hasOutlastedOtherCaches(call)
         && !mayShareOverload(call)) {
       world.violate(
           Invariant.I45, call + " failed after " + millis(now - call.missed) + ": " + call.answer);
@@ -117,7 +124,7 @@ final class LimitRules {
     return limit.maxQueued()
         <= count(
             other ->
-                other.isNear(call)
+                sharesCache(other, call)
                     && !other.equals(call)
                     && other.missed <= now
                     && Math.max(other.missed, other.waitEnd())
@@ -125,11 +132,21 @@ final class LimitRules {
                         >= now);
   }
 
-  /** Whether the call's process has had a recent timeout that was not a rare one. */
-  private boolean keepsTimingOut(TrafficCall call) {
+  private boolean sharesCache(TrafficCall one, TrafficCall other) {
+    return one.isNear(other)
+        && limit.cacheOf(one.arrival.key()) == limit.cacheOf(other.arrival.key());
+  }
+
+  private boolean hasOutlastedOtherCaches(TrafficCall call) {
+    return call.answered - call.missed >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - SLACK
+        && keepsTimingOut(call, call::isNear);
+  }
+
+  /** Returns whether the selected loads had a recent timeout that was not a rare one. */
+  private boolean keepsTimingOut(TrafficCall call, Predicate<TrafficCall> selected) {
     List<TrafficCall> own =
         loads.stream()
-            .filter(load -> load.isNear(call) && load.loadEnd <= call.answered)
+            .filter(load -> selected.test(load) && load.loadEnd <= call.answered)
             .sorted(Comparator.comparingLong(load -> load.loadEnd))
             .toList();
     int[] timeouts =

@@ -11,7 +11,7 @@ import java.util.List;
 /** Mutations of the wait for a permit. */
 final class PermitMutations {
   private static final String POLICY = ENGINE + "load/WaitPolicy.java";
-  private static final String WASTED = ENGINE + "load/WastedTime.java";
+  private static final String WASTED = ENGINE + "limit/WastedTime.java";
 
   private PermitMutations() {}
 
@@ -25,7 +25,7 @@ final class PermitMutations {
             "permit-wait-never-ends",
             "a call waits for a permit although it would have timed out long ago",
             POLICY,
-            "wasted.hasOutlasted(call.firstStartNanos())",
+            "wasted.hasOutlasted(call.firstStartNanos(), 1)",
             "false"),
         of(
             "queued-callers-stay",
@@ -43,8 +43,20 @@ final class PermitMutations {
             "one-timeout-ends-wait",
             "a single timeout ends the wait for a permit",
             POLICY,
-            "wasted.reaches(2)",
-            "wasted.reaches(1)"),
+            "!wasted.reaches(2)",
+            "!wasted.reaches(1)"),
+        of(
+            "caches-count-alone",
+            "a cache ignores the timeouts of the other caches on its limit",
+            POLICY,
+            "limiter.wasted.reaches(2)",
+            "false"),
+        of(
+            "shared-wait-too-short",
+            "other caches' timeouts end a wait as soon as the cache's own",
+            POLICY,
+            "SHARED_LIMIT_TIMEOUTS = 3;",
+            "SHARED_LIMIT_TIMEOUTS = 1;"),
         of(
             "results-do-not-count",
             "rare timeouts add up, however many loads succeed between them",
@@ -79,7 +91,7 @@ final class PermitMutations {
             "permit-wait-too-short",
             "a healthy key does not wait for a permit while others time out",
             WASTED,
-            "env.nanoTime() - startNanos >= timeoutNanos",
+            "env.nanoTime() - startNanos >= timeouts * timeoutNanos",
             "true"),
         of(
             "slow-keys-queue",

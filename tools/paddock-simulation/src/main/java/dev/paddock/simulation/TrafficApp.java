@@ -49,7 +49,7 @@ final class TrafficApp {
 
   private final TrafficWorld world;
   private final Pod pod;
-  private final Cache<?, ?> cache;
+  private final List<Cache<?, ?>> caches;
   private final TrafficConnection redis;
   private final Writes writes;
 
@@ -58,12 +58,13 @@ final class TrafficApp {
 
   private boolean reading = true;
 
-  TrafficApp(TrafficWorld world, Pod pod, Cache<?, ?> cache) {
+  TrafficApp(TrafficWorld world, Pod pod, List<Cache<?, ?>> caches) {
     this.world = world;
     this.pod = pod;
-    this.cache = cache;
+    this.caches = caches;
     this.redis = new TrafficConnection(world, pod);
-    this.writes = Coordinator.of(cache).writes();
+    // Only incidents have several caches, and they write nothing.
+    this.writes = Coordinator.of(caches.get(0)).writes();
   }
 
   CompletableFuture<?> call(Arrival arrival) {
@@ -151,6 +152,7 @@ final class TrafficApp {
 
   private final class Invocation implements AppKey.Signals<String> {
     private final Arrival arrival;
+    private final Cache<?, ?> cache;
     private final TrafficCall call;
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
     private final String storedAt;
@@ -158,6 +160,7 @@ final class TrafficApp {
 
     Invocation(Arrival arrival, @Nullable Transaction transaction) {
       this.arrival = arrival;
+      this.cache = caches.get(world.limit == null ? 0 : world.limit.cacheOf(arrival.key()));
       this.call = new TrafficCall(arrival, transaction, now());
       this.storedAt = world.storedAt(arrival.key(), arrival.tenant());
     }

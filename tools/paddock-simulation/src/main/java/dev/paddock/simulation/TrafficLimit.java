@@ -11,18 +11,29 @@ import java.util.SplittableRandom;
 /**
  * The fleet-wide load limit of a {@link TrafficWorld}.
  *
- * @param maxQueued how many loads may wait for a permit in each process
+ * @param maxQueued how many loads may wait for a permit, for each cache and process
+ * @param caches how many caches share the limit
  */
-record TrafficLimit(int permits, int maxQueued) {
+record TrafficLimit(int permits, int maxQueued, int caches) {
   static final int DEFAULT_QUEUE = 1_000;
 
   /** What Paddock advises for an overloaded source. */
-  static final TrafficLimit ADVISED = new TrafficLimit(4, 50);
+  static final TrafficLimit ADVISED = new TrafficLimit(4, 50, 1);
 
   static TrafficLimit draw(SplittableRandom random) {
     return new TrafficLimit(
         TrafficShape.pick(random, List.of(1, 2, 4, 4, 4, 16)),
-        random.nextBoolean() ? DEFAULT_QUEUE : TrafficShape.pick(random, List.of(0, 5, 50, 50)));
+        random.nextBoolean() ? DEFAULT_QUEUE : TrafficShape.pick(random, List.of(0, 5, 50, 50)),
+        1);
+  }
+
+  TrafficLimit sharedBy(int count) {
+    return new TrafficLimit(permits, maxQueued, count);
+  }
+
+  /** Returns the index of a key's cache, which follows from the number that ends the key. */
+  int cacheOf(String key) {
+    return caches == 1 ? 0 : Integer.parseInt(key.replaceFirst(".*\\D", "")) % caches;
   }
 
   void apply(CacheBuilder<?, ?> builder) {

@@ -7,6 +7,7 @@ package dev.paddock.simulation;
 import static dev.paddock.simulation.AppConnection.bytes;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.Cache;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.client.Placement;
@@ -66,6 +67,9 @@ final class TrafficWorld extends FleetWorld {
     SplittableRandom own = new SplittableRandom(~seed);
     TrafficLimit limit = kind == Worlds.PERMITS ? TrafficLimit.draw(own) : null;
     Incident incident = limit != null && own.nextBoolean() ? Incident.draw(own, limit) : null;
+    if (limit != null && incident != null && !incident.hasSlowKeys()) {
+      limit = limit.sharedBy(TrafficShape.pick(own, List.of(1, 1, 1, 3, 12)));
+    }
     return of(kind, seed, incident, limit, cut, traced, isControl);
   }
 
@@ -122,19 +126,31 @@ final class TrafficWorld extends FleetWorld {
     return planned;
   }
 
-  /** The options that the Spring module gives an adopted cache. */
   @Override
   void build(Pod pod, Paddock paddock) {
+    List<Cache<?, ?>> caches = new ArrayList<>();
+    for (int i = 0; i < cacheCount(); i++) {
+      caches.add(buildCache(paddock, i == 0 ? "c" : "c" + i));
+    }
+    apps.put(pod.client, new TrafficApp(this, pod, caches));
+  }
+
+  private int cacheCount() {
+    return limit == null ? 1 : limit.caches();
+  }
+
+  /** Builds a cache with the options that the Spring module gives an adopted one. */
+  private Cache<?, ?> buildCache(Paddock paddock, String name) {
     var builder =
         paddock
-            .cache("c", RawValues.INSTANCE)
+            .cache(name, RawValues.INSTANCE)
             .adaptiveWaiting(true)
             .coolDown(Duration.ZERO)
             .maxWait(MAX_WAIT);
     if (limit != null) {
       limit.apply(builder);
     }
-    apps.put(pod.client, new TrafficApp(this, pod, RawValues.build(builder, shape.confirmLoads)));
+    return RawValues.build(builder, shape.confirmLoads);
   }
 
   private TrafficApp app(int process) {
@@ -154,8 +170,8 @@ final class TrafficWorld extends FleetWorld {
   void start() {
     super.start();
     trace.add("world", this::describe);
-    for (int process = 0; shape.warm && process < shape.processes; process++) {
-      callOnce("warm-up" + process, process, "c::warm" + process);
+    for (int i = 0; shape.warm && i < shape.processes * cacheCount(); i++) {
+      callOnce("warm-up" + i, i / cacheCount(), "c::warm" + i);
       awaitAnswers();
     }
     isWarm = shape.warm && history.calls.stream().allMatch(TrafficCall::loads);

@@ -2,22 +2,22 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load;
+package dev.paddock.internal.limit;
 
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much more time the latest loads of one cache have spent timing out than doing anything else.
- * It weighs time, not loads, because a timeout holds a permit for long and a refused connection
- * does not. Thread-safe.
+ * Tracks how much more time the recent loads of a cache or load limit have spent timing out than
+ * ending in any other way. It counts time instead of loads, because a timeout holds a permit for a
+ * long time and a refused connection does not. Thread-safe.
  */
-final class WastedTime {
+public final class WastedTime {
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The most that it remembers, so that a recovery shows soon. */
-  static final int MAX_TIMEOUTS = 3;
+  public static final int MAX_TIMEOUTS = 3;
 
   /** For how many timeouts it lasts after the latest one, and if another outcome has followed. */
   private static final int IDLE_TIMEOUTS = 10;
@@ -33,11 +33,11 @@ final class WastedTime {
   /** In timeouts, so that one long timeout does not count as several of the next, shorter kind. */
   private volatile double wasted;
 
-  WastedTime(Environment env) {
+  public WastedTime(Environment env) {
     this.env = env;
   }
 
-  void add(long loadNanos, boolean timedOut) {
+  public void add(long loadNanos, boolean timedOut) {
     if (!timedOut && wasted == 0) {
       return;
     }
@@ -57,7 +57,7 @@ final class WastedTime {
   }
 
   /** Whether it amounts to about so many recent timeouts. */
-  boolean reaches(int timeouts) {
+  public boolean reaches(int timeouts) {
     return Math.round(wasted) >= timeouts && isRecent();
   }
 
@@ -65,8 +65,8 @@ final class WastedTime {
     return env.nanoTime() - latestNanos < lastsTimeouts * timeoutNanos;
   }
 
-  /** Whether a call would have timed out by now. */
-  boolean hasOutlasted(long startNanos) {
-    return env.nanoTime() - startNanos >= timeoutNanos;
+  /** Returns whether this many timeouts have passed since a call began. */
+  public boolean hasOutlasted(long startNanos, int timeouts) {
+    return env.nanoTime() - startNanos >= timeouts * timeoutNanos;
   }
 }
