@@ -83,9 +83,43 @@ public final class Failures {
           countsGrpc("DEADLINE_EXCEEDED"),
           countsGrpc("UNAVAILABLE"));
 
+  /** Warnings omit these types, because listing one as an overload would match every failure. */
+  private static final List<String> WRAPPERS =
+      List.of(
+          "java.util.concurrent.CompletionException",
+          "java.util.concurrent.ExecutionException",
+          "org.springframework.cache.Cache$ValueRetrievalException",
+          "org.springframework.cache.interceptor.CacheOperationInvoker$ThrowableWrapper");
+
   private record Rule(boolean counts, Predicate<Throwable> matches) {}
 
+  /**
+   * What the engine needs to know about a failed load.
+   *
+   * @param overload whether the load timed out or found its source unavailable
+   * @param denied whether its caller was denied access, so that no other caller may get the failure
+   * @param types the class names of the failure and its causes. Warnings show no messages, which
+   *     may contain user data
+   */
+  record Classification(Throwable thrown, boolean overload, boolean denied, List<String> types) {}
+
   private Failures() {}
+
+  static Classification classify(Throwable failure, List<Class<? extends Throwable>> added) {
+    List<Throwable> causes = causes(failure);
+    boolean denied = causes.stream().anyMatch(cause -> typeOf(cause, Failures::isSecurity) != null);
+    List<String> types =
+        causes.stream()
+            .map(cause -> cause.getClass().getName())
+            .filter(type -> !WRAPPERS.contains(type))
+            .distinct()
+            .toList();
+    return new Classification(
+        failure,
+        matchesRules(causes, added) && !denied,
+        denied,
+        types.isEmpty() ? List.of(failure.getClass().getName()) : types);
+  }
 
   /**
    * Whether a load has timed out or found its source unavailable.
@@ -93,8 +127,13 @@ public final class Failures {
    * @param added the application's own types for that
    */
   public static boolean isOverload(Throwable failure, List<Class<? extends Throwable>> added) {
+    return classify(failure, added).overload();
+  }
+
+  private static boolean matchesRules(
+      List<Throwable> causes, List<Class<? extends Throwable>> added) {
     boolean counts = false;
-    for (Throwable cause : causes(failure)) {
+    for (Throwable cause : causes) {
       for (Rule rule : RULES) {
         if (rule.matches.test(cause)) {
           if (!rule.counts) {
@@ -105,7 +144,7 @@ public final class Failures {
       }
       counts |= added.stream().anyMatch(type -> type.isInstance(cause));
     }
-    return counts && !isRefusal(failure);
+    return counts;
   }
 
   private static Rule counts(String type) {
@@ -183,11 +222,6 @@ public final class Failures {
 
   private static boolean isAboutTheConnection(Throwable sqlFailure) {
     return !(sqlState(sqlFailure) instanceof String state) || state.startsWith("08");
-  }
-
-  /** Whether a failure says something about who asked, so that no other caller may get it. */
-  static boolean isRefusal(Throwable failure) {
-    return causes(failure).stream().anyMatch(cause -> typeOf(cause, Failures::isSecurity) != null);
   }
 
   private static boolean isSecurity(String type) {

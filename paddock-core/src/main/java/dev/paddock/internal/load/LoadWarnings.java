@@ -9,6 +9,7 @@ import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.internal.Wording;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.load.RecentEndings.FailureTypes;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;

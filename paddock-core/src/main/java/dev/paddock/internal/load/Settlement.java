@@ -184,11 +184,12 @@ final class Settlement<K, V> {
   }
 
   /** Settles a load whose loader has thrown. */
-  void onFailure(Throwable failure) {
+  void onFailure(Failures.Classification classified) {
+    Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
     // The backoff of a refresh is local, because one in the store would outlast the value.
     Duration coolDown =
-        mode == FlightMode.REFRESH || (sponsor.isDescribed() && Failures.isRefusal(failure))
+        mode == FlightMode.REFRESH || (sponsor.isDescribed() && classified.denied())
             ? Duration.ZERO
             : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
     Duration retryAfter = lease.isPresent() || load.store.isOutage() ? coolDown : Duration.ZERO;
@@ -196,12 +197,12 @@ final class Settlement<K, V> {
     // A backoff is what the application has chosen instead of the waiting rule.
     Ending ending =
         coolDown.isZero() && mode.countsForWaiters() && !table.waiting.sharesUncached(sponsor)
-            ? table.waiting.failed(sponsor, failure, load.loadNanos())
+            ? table.waiting.failed(sponsor, classified, load.loadNanos())
             : null;
     lease.release(ending, Limits.millisRoundedUp(coolDown));
     List<Call<K, V>> all = flight.finish();
     if (mode == FlightMode.REFRESH || !all.contains(sponsor) || table.fallbacks.hasStale(sponsor)) {
-      String type = FailureTypes.of(failure, false).names().get(0);
+      String type = classified.types().get(0);
       table.cache.events().refreshFailed(key, "a refresh failed with " + type, failure);
     }
     List<Call<K, V>> waiters = new ArrayList<>();

@@ -109,7 +109,7 @@ final class TrafficMutations {
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
             ENGINE + "load/Failures.java",
-            " && !isRefusal(failure)",
+            " && !denied",
             ""),
         of(
             "never-hedged",
