@@ -19,10 +19,10 @@ final class InMemoryChannels {
   interface Subscriber {
     StoreKey channel();
 
-    /** Whether it uses plain pub/sub even if the server's channels are sharded. */
+    /** Returns whether it uses plain pub/sub even if the server's channels are sharded. */
     boolean isPlain();
 
-    /** Whether the subscription or its connection has been closed. */
+    /** Returns whether the subscription or its connection has been closed. */
     boolean isClosed();
 
     /** Sends a message to the client. Never called under the lock. */

@@ -54,7 +54,7 @@ public final class ScheduledJob {
     }
   }
 
-  /** Loading a client's classes on a busy machine can outlast the default timeout. */
+  /** Retries a first acquire, because class loading on a busy machine can outlast the timeout. */
   private static void warmUp(LeaseLock lock, String name) {
     for (int tries = 1; ; tries++) {
       try {

@@ -21,7 +21,7 @@ record Interval(double low, double high) {
     return new Interval(sorted[rank - 1], sorted[count - rank]);
   }
 
-  /** Whether the samples differed at all. Exact counts and single samples do not. */
+  /** Returns whether the samples differed at all. Exact counts and single samples do not. */
   boolean hasWidth() {
     return low < high;
   }

@@ -112,7 +112,7 @@ final class OutboxWrites {
     connection.commit();
   }
 
-  /** The relay runs only during this sample, so that its work does not slow the baselines. */
+  /** Times writes through the outbox. Its relay runs only here, so it cannot slow the baselines. */
   private double timeWithOutbox(long millis) throws SQLException {
     long start;
     int writes;

@@ -41,7 +41,7 @@ record ResultLine(
     return Boolean.TRUE.equals(resolved());
   }
 
-  /** Whether the ratio's interval includes 1. */
+  /** Returns whether the ratio's interval includes 1. */
   boolean showsNoDifference() {
     return ratio != null
         && interval != null

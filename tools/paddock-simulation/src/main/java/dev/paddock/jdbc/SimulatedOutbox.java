@@ -40,7 +40,7 @@ public final class SimulatedOutbox {
     return relay.state();
   }
 
-  /** Whether writers have stopped waiting for their deliveries. */
+  /** Returns whether writers have stopped waiting for their deliveries. */
   public boolean isInOutage() {
     return relay.delivery.outage.isOn();
   }

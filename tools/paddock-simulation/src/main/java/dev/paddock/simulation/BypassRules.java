@@ -39,7 +39,9 @@ final class BypassRules {
     }
   }
 
-  /** With signals, an invalidated load writes and then deletes the key, even a newer value. */
+  /**
+   * Returns whether an invalidated load may have deleted this value while undoing its own write.
+   */
   private boolean mayBeUndone(TrafficCall load) {
     return world.shape.tenants
         && key.others(load, load.released - SLACK, load.released + SLACK)

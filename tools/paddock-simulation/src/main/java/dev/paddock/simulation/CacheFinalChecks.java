@@ -126,7 +126,7 @@ final class CacheFinalChecks {
     }
   }
 
-  /** A waiter must find another process's value by polling if no notification arrives. */
+  /** Checks that a waiter finds another process's value by polling if no notification arrives. */
   private void checkWithoutHints() {
     world.network.dropHints();
     // Wait until the previous invalidation's hold-off and the cached value have expired.

@@ -40,7 +40,7 @@ final class CacheLoaders {
     return machine.isDead() ? 0 : running;
   }
 
-  /** Whether a load is in progress, or has started since that time. */
+  /** Returns whether a load is in progress, or has started since that time. */
   boolean loadedSince(long nanos) {
     return running > 0 || lastLoadNanos >= nanos;
   }

@@ -121,7 +121,7 @@ final class CacheServer {
         : Long.parseLong(text.substring(32, 48));
   }
 
-  /** Whether the value has been fresh since that time, and stays so for another second. */
+  /** Returns whether the value has been fresh since that time, and stays so for another second. */
   boolean isFreshSince(long nanos) {
     return rules != null && rules.freshSinceNanos() <= nanos && rules.isFreshFor(1_000);
   }

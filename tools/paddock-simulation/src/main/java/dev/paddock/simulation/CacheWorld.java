@@ -77,7 +77,7 @@ final class CacheWorld extends World {
     config = built;
   }
 
-  /** Whether the final checks have begun, during which no load fails or hangs. */
+  /** Returns whether the final checks have begun, during which no load fails or hangs. */
   boolean isCalm() {
     return calm;
   }

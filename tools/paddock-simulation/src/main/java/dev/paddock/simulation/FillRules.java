@@ -430,7 +430,7 @@ final class FillRules {
     }
   }
 
-  /** A command of one owner must leave the lease of another as it is. */
+  /** Checks that one owner's command did not change another owner's lease (I5). */
   private void checkUntouched(String name, String owner, @Nullable KeyState recordAfter) {
     String before = owner(recordBefore);
     if (!before.equals(NOBODY)

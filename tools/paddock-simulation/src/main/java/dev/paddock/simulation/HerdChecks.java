@@ -103,7 +103,7 @@ final class HerdChecks {
         .anyMatch(process -> world.receipts(KEY).notices.mayBeInDoubt(process, time, time));
   }
 
-  /** A read-write transaction that changes nothing, and commits before its load is overdue. */
+  /** Generates a transaction that changes nothing, and commits before its load is overdue. */
   private Script transaction() {
     long rest = random.nextLong(5 * TrafficHistory.SLACK);
     return new Script(Change.NONE, true, world.shape.defersPuts, 0, rest, true);

@@ -104,7 +104,7 @@ final class LeaseHistory {
     return true;
   }
 
-  /** Whether a live process has a valid lease. */
+  /** Returns whether a live process has a valid lease. */
   boolean isHeld() {
     return held.stream().anyMatch(mine -> !mine.process.machine.isDead() && mine.isAlive());
   }

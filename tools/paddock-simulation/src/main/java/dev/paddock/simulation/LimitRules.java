@@ -15,7 +15,34 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** What a load limit gives the source (I19), and what it may cost the callers (I44 to I46). */
+/**
+ * Checks the load limit in the {@code permits} world.
+ *
+ * <p>As a duration, a <i>timeout</i> is the source's query timeout, but at least 1 s. A
+ * <i>round</i> is the time in which each process gets a permit: one timeout, or proportionally more
+ * with more processes than permits. The processes must have <i>noticed</i> an incident after three
+ * rounds and two timeouts.
+ *
+ * <ul>
+ *   <li>I19: No more loads run than the limit allows, until the first Redis fault and again after
+ *       recovery.
+ *   <li>I44: Once an outage is noticed, no call in progress is older than five timeouts, whether it
+ *       is queued itself or waits for another process's queued load. No more calls are in progress
+ *       than arrived in the last three timeouts. The start of an outage is not checked, and with
+ *       ten processes and one or two permits, the run ends before it must be noticed.
+ *   <li>I45: A call fails for lack of a permit only at {@code max-wait}, if the queue is full, or
+ *       if its process has had repeated timeouts, in at least one of 20 loads. That last reason
+ *       ends three timeouts after the latest one, or ten if the process has not loaded a value
+ *       since.
+ *   <li>I46: Once slow keys are noticed, four in five calls for healthy keys succeed if there are
+ *       two permits per process, and half of them if there is one. This is checked only with a
+ *       queue and at least four permits. With more processes than permits, healthy keys do fail.
+ * </ul>
+ *
+ * <p>If several caches share the limit, I44 allows nine and five timeouts instead of five and
+ * three. I45 counts each cache separately, and accepts the timeouts of other caches as a reason
+ * once a call has waited for three timeouts.
+ */
 final class LimitRules {
   private static final int LONGEST_CALL_TIMEOUTS = 5;
   private static final int IN_PROGRESS_TIMEOUTS = 3;
@@ -23,13 +50,13 @@ final class LimitRules {
   /** How much longer a call waits if only other caches on its limit have timed out. */
   private static final int SHARED_EXTRA_TIMEOUTS = 2;
 
-  /** Timeouts are rare if fewer than one in so many loads of a process has one. */
+  /** Timeouts count as rare if fewer than one in this many loads of a process times out. */
   private static final int RARE_LOADS = 20;
 
-  /** How long a process may turn calls away after its last timeout, once it has loaded a value. */
+  /** For how many timeouts a process may still reject calls, if it has since loaded a value. */
   private static final int RECOVERY_TIMEOUTS = 3;
 
-  /** The same for a process that has not. */
+  /** For how many timeouts a process may still reject calls, if it has loaded no value since. */
   private static final int SILENT_TIMEOUTS = 10;
 
   private final TrafficWorld world;
@@ -38,7 +65,7 @@ final class LimitRules {
   private final @Nullable Incident incident;
   private final List<TrafficCall> loads;
 
-  /** The source's timeout. Waiters in other processes poll, so less than a second counts as one. */
+  /** The query timeout in nanoseconds, but at least a second, because remote waiters poll. */
   private final long timeout;
 
   /** How long the processes may take to notice timeouts. Each needs a permit for its own loads. */
@@ -76,7 +103,7 @@ final class LimitRules {
     }
   }
 
-  /** Without Paddock, each call would end after one timeout. */
+  /** Checks that calls do not pile up (I44). Without Paddock, each would end after one timeout. */
   private void checkOutage(long noticed, long end) {
     long extra = limit.caches() > 1 ? SHARED_EXTRA_TIMEOUTS * timeout : 0;
     // A call may queue twice: for another caller's load, and then for its own.
@@ -107,7 +134,7 @@ final class LimitRules {
     }
   }
 
-  /** The waiters of an overloaded key fail with its load, with or without a limit (I28). */
+  /** Returns whether the call may have shared an overloaded key's failure, as I28 allows. */
   private boolean mayShareOverload(TrafficCall call) {
     SharingRules sharing = new SharingRules(world, history.of(call.arrival.key()));
     return !(call.answer instanceof TooManyLoadsException)
@@ -116,8 +143,8 @@ final class LimitRules {
   }
 
   /**
-   * Each queued load has a caller. One that leaves is noticed within a tenth of a second, counted
-   * from its miss if it has left during its read.
+   * Estimates the queue's length from the waiting callers. A cancelled caller counts for another
+   * 100 ms, starting from its miss if it was cancelled during its read.
    */
   private boolean mayHaveFoundQueueFull(TrafficCall call) {
     long now = call.answered;
@@ -171,8 +198,8 @@ final class LimitRules {
   }
 
   /**
-   * A healthy key needs a queue to wait in, and a permit that comes to its process in time. With
-   * very few permits, the slow keys are still having their first timeouts when the run ends.
+   * Checks I46, if there is a queue and each process can get a permit in time. With very few
+   * permits, the slow keys are still having their first timeouts when the run ends.
    */
   private void checkHealthyKeys(long noticed) {
     if (limit.maxQueued() == 0

@@ -144,7 +144,7 @@ final class LimitWorld extends FleetWorld {
         });
   }
 
-  /** The body of a loader: queries the source, and then runs the rest of the load. */
+  /** Queries the source for a loader, and then runs the rest of the load. */
   CompletableFuture<?> query(
       Pod pod, String what, Duration time, boolean nested, Supplier<CompletableFuture<?>> rest) {
     LoadCount.Load load = count.begin(pod, what, time, nested);

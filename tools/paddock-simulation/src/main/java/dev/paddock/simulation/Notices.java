@@ -40,7 +40,7 @@ final class Notices {
             .anyMatch(notice -> notice.at + SLACK <= time && time < notice.at + DOUBT_NANOS);
   }
 
-  /** Whether the key can be in doubt at some time in the interval. */
+  /** Returns whether the key can be in doubt at some time in the interval. */
   boolean mayBeInDoubt(int process, long from, long to) {
     return setting == ConfirmLoads.ALWAYS
         || notices.stream()

@@ -50,7 +50,7 @@ final class PermitShortages {
     }
   }
 
-  /** Whether a load may have been queued for a permit at some time in the interval. */
+  /** Returns whether a load may have been queued for a permit at some time in the interval. */
   boolean within(long from, long to) {
     return since <= to + SLACK
         || periods.stream().anyMatch(each -> each.from <= to + SLACK && each.to >= from - SLACK);
@@ -65,7 +65,7 @@ final class PermitShortages {
     return from;
   }
 
-  /** Whether a call may have waited for a permit, or for a load that did. */
+  /** Returns whether a call may have waited for a permit, or for a load that did. */
   boolean mayHaveHeldUp(TrafficCall call) {
     return call.missed != NEVER && within(call.missed, call.waitEnd());
   }

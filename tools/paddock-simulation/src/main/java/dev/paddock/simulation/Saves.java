@@ -50,7 +50,7 @@ final class Saves {
     this.world = world;
   }
 
-  /** From now on, the cached method deletes this key halfway through each of its queries. */
+  /** Makes the cached method delete this key halfway through each later query. */
   void letMethodDelete(String key) {
     deletedByMethod.add(key);
   }
@@ -139,7 +139,7 @@ final class Saves {
         .anyMatch(call -> call.start > commit && call.missed != TrafficCall.NEVER);
   }
 
-  /** Whether Redis holds any version of the row but the committed one. */
+  /** Returns whether Redis holds any version of the row but the committed one. */
   boolean isOld(String key) {
     TrafficCall load = world.history.loadOf(world.valueAt(key));
     return load != null && load.version != version(key);

@@ -106,7 +106,7 @@ final class SharingRules {
     }
   }
 
-  /** A request to replace an invalidated or overdue load may be granted just as that load ends. */
+  /** Returns whether the call may have replaced an invalidated or overdue load just as it ended. */
   private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
     return history.isCalm(call.loadStart)
         && call.loadStart - load.released <= SLACK
@@ -139,7 +139,7 @@ final class SharingRules {
         && row.get(row.size() - 1).loadEnd - row.get(0).loadEnd >= 2 * SECOND;
   }
 
-  /** Whether the call's process may consider the source overloaded at that time. */
+  /** Returns whether the call's process may consider the source overloaded at that time. */
   boolean mayBeOverloaded(TrafficCall call, long time) {
     return !world.shape.tenants && isOverload(timeoutsInARow(call, time, false));
   }
@@ -207,7 +207,7 @@ final class SharingRules {
             .noneMatch(call -> call.isNear(load) && hasLostTwoLoads(call, load.loadStart));
   }
 
-  /** A waiter that holds a connection does not share the timeout of a load that had none. */
+  /** Returns whether a waiter that holds a connection saw a load without one time out. */
   private boolean cannotShare(TrafficCall waiter, TrafficCall latest) {
     return waiter.transaction != null
         && latest.transaction == null
@@ -219,7 +219,7 @@ final class SharingRules {
                         && load.loadEnd <= waiter.loadStart);
   }
 
-  /** Even under overload, a transaction with deferred puts does not wait for another's commit. */
+  /** Returns whether a transaction with deferred puts may have declined to wait for a commit. */
   private boolean mayHaveMetCommit(TrafficCall call) {
     return call.holdsPuts
         && key.others(call, call.loadStart - SLACK, call.loadStart)

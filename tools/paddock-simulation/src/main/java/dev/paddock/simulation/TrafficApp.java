@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One process with a cached method. After a miss it runs {@link ClaimLoop}, as the Spring module
- * does. In the control it loads and sets. Both go on without Redis if a command fails.
+ * does. In the control run, it simply loads and stores the value. Both continue without Redis if a
+ * command fails.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The process counts its unanswered calls.
 final class TrafficApp {
@@ -71,7 +72,7 @@ final class TrafficApp {
     return new Invocation(arrival, null).run();
   }
 
-  /** Makes the change, if any, and then the calls one after another. */
+  /** Runs a transaction, which optionally changes a row and then makes the calls in order. */
   void transaction(Script script, List<Arrival> arrivals) {
     Transaction transaction = new Transaction(script);
     CompletableFuture<?> steps = change(transaction, arrivals.get(0).key());
@@ -134,7 +135,7 @@ final class TrafficApp {
             .settled();
   }
 
-  /** Completes with false if a write of this process has failed, so that Redis is not trusted. */
+  /** Waits for this process's pending writes to a key. Completes with false if one has failed. */
   private CompletableFuture<Boolean> settled(String key) {
     Writes.Pending pending = writes.pending(bytes(key));
     return pending == null ? DONE : pending.settled();
@@ -222,7 +223,7 @@ final class TrafficApp {
               call.mayWrite(),
               call.holdsPuts,
               null);
-      // The product blocks for this fence when ClaimLoop asks for it.
+      // The Spring module blocks for this revocation inside ClaimLoop; here it runs first.
       return world.isControl
           ? load(null)
           : (isHeld() ? DONE : fenceIfEvicted(call.transaction, storedAt))
@@ -231,7 +232,7 @@ final class TrafficApp {
                       new ClaimLoop<>(key, () -> claimant, null, null).retrieve(this::load, left));
     }
 
-    /** Whether an earlier put of its transaction to this key waits for the commit. */
+    /** Returns whether the call's transaction already has a deferred put for this key. */
     private boolean isHeld() {
       return call.transaction != null && call.transaction.deferredKeys.contains(storedAt);
     }
@@ -261,7 +262,7 @@ final class TrafficApp {
           () -> evict(storedAt));
     }
 
-    /** A blocking read in the product, which takes no time here. */
+    /** Reads the value directly, in place of the Spring module's blocking read. */
     @Override
     public @Nullable Found<String> readAgain() {
       String value = world.valueAt(storedAt);
@@ -301,7 +302,7 @@ final class TrafficApp {
               : call.transaction.changes.getOrDefault(arrival.key(), committed);
     }
 
-    /** The rest of the method, after its query. */
+    /** Runs the rest of the cached method after its query, and records the outcome. */
     private @Nullable String end(@Nullable Throwable queryFailure) {
       Throwable failure =
           queryFailure != null
@@ -332,7 +333,7 @@ final class TrafficApp {
 
     private CompletableFuture<Boolean> put(@Nullable OpenLoad load, String value) {
       if (isHeld()) {
-        // The earlier put has the same row.
+        // The transaction's earlier deferred put will store the same row.
         return DONE;
       }
       Transaction transaction = call.transaction;
@@ -383,7 +384,7 @@ final class TrafficApp {
                       : DONE);
     }
 
-    /** The steps of {@link OpenLoad#signal}, which blocks. */
+    /** Does the same as {@link OpenLoad#signal}, without blocking. */
     private CompletableFuture<Boolean> signal(OpenLoad load, String value) {
       boolean writes = load.grant().isStorable();
       return (writes ? set(value) : DONE)

@@ -72,7 +72,7 @@ final class TrafficHistory {
           .anyMatch(write -> !write.isPut || !isDeleted(write.at, load.released + SLACK));
     }
 
-    /** Whether a write may have revoked a load's lease, or removed its value, by then. */
+    /** Returns whether a write may have revoked a load's lease, or removed its value, by then. */
     boolean isInvalidated(TrafficCall load, long time) {
       return isWritten(load.leased - SLACK, time)
           || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time));

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The fleet-wide load limit of a {@link TrafficWorld}.
+ * The fleet-wide load limit of the {@code permits} world, with 1 to 16 permits. Half of the seeds
+ * also set {@code max-queued-loads} to 0, 5 or 50. In some incidents, 3 or 12 caches share it.
  *
  * @param maxQueued how many loads may wait for a permit, for each cache and process
  * @param caches how many caches share the limit
@@ -17,7 +18,7 @@ import java.util.SplittableRandom;
 record TrafficLimit(int permits, int maxQueued, int caches) {
   static final int DEFAULT_QUEUE = 1_000;
 
-  /** What Paddock advises for an overloaded source. */
+  /** The limit that Paddock recommends for an overloaded source. */
   static final TrafficLimit ADVISED = new TrafficLimit(4, 50, 1);
 
   static TrafficLimit draw(SplittableRandom random) {

@@ -33,8 +33,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls of one cached method that arrive whether or not earlier ones have been answered. Each seed
- * runs twice, with the same arrivals and faults: with Paddock, and as a control without it.
+ * Simulates calls of one cached method, which arrive whether or not earlier ones have been
+ * answered. Each seed runs twice with the same arrivals and faults: with Paddock, and as a control
+ * without it.
+ *
+ * <p>The callers' results are always checked. Waiting times and load counts are checked until the
+ * first Redis fault and again after recovery. The waiting rule is not checked in {@code updates}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The processes count their unanswered calls.
 final class TrafficWorld extends FleetWorld {
@@ -61,7 +65,7 @@ final class TrafficWorld extends FleetWorld {
   /** The calls of the plan, without those that prepare the run or check its recovery. */
   private List<TrafficCall> planned = List.of();
 
-  /** The limit has a random stream of its own, so a seed draws the same traffic without it. */
+  /** Creates a run. The load limit has its own random stream, so it does not change the traffic. */
   static TrafficWorld of(
       Worlds kind, long seed, UnaryOperator<Plan> cut, boolean traced, boolean isControl) {
     SplittableRandom own = new SplittableRandom(~seed);
@@ -73,7 +77,7 @@ final class TrafficWorld extends FleetWorld {
     return of(kind, seed, incident, limit, cut, traced, isControl);
   }
 
-  /** Makes a run of a given incident. The seed decides only when its calls arrive, and where. */
+  /** Creates a run of a given incident. The seed decides only when and where its calls arrive. */
   static TrafficWorld of(long seed, Incident incident, @Nullable TrafficLimit limit) {
     return of(Worlds.PERMITS, seed, incident, limit, whole -> whole, false, false);
   }
@@ -181,7 +185,7 @@ final class TrafficWorld extends FleetWorld {
     }
   }
 
-  /** A call whose load takes the median time and has a value. */
+  /** Creates a call whose load takes the median time and returns a value. */
   Arrival plainCall(String name, int process, String key) {
     return new Arrival(name, process, key, 0, 0, Fate.VALUE, shape.medianMillis * 1_000_000L, 0);
   }
@@ -192,7 +196,7 @@ final class TrafficWorld extends FleetWorld {
 
   @Override
   void perform(Pod pod, Step step) {
-    // Of the step alone, so that the control and a shortened plan draw the same.
+    // Seed each step separately, so that the control and a shrunk plan get the same calls.
     SplittableRandom own = new SplittableRandom(seed * 1_000 + step.number());
     if (shape.incident != null) {
       shape.incident.perform(this, step, own);
@@ -270,7 +274,7 @@ final class TrafficWorld extends FleetWorld {
         });
   }
 
-  /** Each reads all keys, which are cold, in an order of its own. */
+  /** Clears the cache, and starts transactions that each read all keys in a random order. */
   private void transactions(Step step, SplittableRandom own) {
     clear();
     for (int i = 0; i < 2 + step.amount() % 4; i++) {
@@ -388,7 +392,7 @@ final class TrafficWorld extends FleetWorld {
     }
   }
 
-  /** Notes that an application deletes a value, its lease record, or both. */
+  /** Records that an application deletes a value, its lease record, or both. */
   private void removing(RedisRequest request) {
     String last = Texts.text(request.keys().get(request.keys().size() - 1));
     boolean isLease = last.startsWith("pdk:");
@@ -404,7 +408,7 @@ final class TrafficWorld extends FleetWorld {
     receipts(key).evicted();
   }
 
-  /** Whether a read-write transaction is asking for a key that may be in doubt. */
+  /** Returns whether a read-write transaction is asking for a key that may be in doubt. */
   private boolean mayOvertake(int process, String key) {
     long now = clockwork.now();
     return receipts(key).notices.mayBeInDoubt(process, now, now)
@@ -417,7 +421,7 @@ final class TrafficWorld extends FleetWorld {
   @Override
   void forgot(int server, boolean rolledBack) {}
 
-  /** Once the faults have left no trace, a herd on the hot key is held to all rules again. */
+  /** Waits for recovery, sends a last herd to the hot key, and checks the whole history. */
   @Override
   void checkRecovery(long healedNanos) {
     pause(Duration.ofMinutes(3));

@@ -44,7 +44,7 @@ final class Values {
   private final Map<String, Long> latestStarts = new HashMap<>();
   private int made;
 
-  /** Whether a value may be stored, and the allowed range of its TTL. */
+  /** Returns whether a value may be stored, and the allowed range of its TTL. */
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
 
   Values(World world, Draws draws, CacheSettings settings) {
@@ -55,7 +55,7 @@ final class Values {
     adoptedTtl = draws.zeroOrMillis(100, 4_000);
   }
 
-  /** Whether the source has no row at this version. */
+  /** Returns whether the source has no row at this version. */
   boolean isAbsent(long version) {
     return gaps && version % 3 == 0;
   }

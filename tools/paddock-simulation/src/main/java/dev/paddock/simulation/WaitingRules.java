@@ -165,7 +165,7 @@ final class WaitingRules {
         || (hedge.transaction != null && load.transaction == null);
   }
 
-  /** A transaction with deferred puts waits only briefly for another's commit, and then loads. */
+  /** Returns whether the call has deferred puts, so that it need not wait for the load's commit. */
   private static boolean mayStopWaitingForCommit(TrafficCall call, TrafficCall load) {
     return call.holdsPuts && load.loadEnd <= call.loadStart;
   }
