@@ -24,8 +24,14 @@ import org.jspecify.annotations.Nullable;
  *         .build();
  * }</pre>
  *
- * <p>Every option has a default and can be set once. A value that is out of range is rejected
- * immediately, and {@link #build()} rejects conflicting options. A builder is not thread-safe.
+ * <p>Check two defaults against your loader. If a load takes more than 5 seconds, the callers that
+ * have waited that long for it fail with a {@link FillTimeoutException}; see {@link #maxWait}. For
+ * 1 second after a failed load, a retry gets the old failure and does not run its loader; see
+ * {@link #coolDown}.
+ *
+ * <p>Every option has a default. Setting one twice throws {@link IllegalStateException}, a value
+ * that is out of range throws {@link IllegalArgumentException}, and {@link #build()} rejects
+ * conflicting options. A builder is not thread-safe.
  *
  * @param <K> the type of the keys; {@code Object} until a type argument, an option or the target of
  *     {@link #build()} narrows it
@@ -127,6 +133,10 @@ public final class CacheBuilder<K, V> {
    * reads. Keys that {@link Cache#get(Object)} and {@link Cache#refresh(Object)} need to load
    * within one {@link #bulkWindow} go to a single call of this loader, on the executor. Each key
    * still has its own lease. It cannot be combined with {@link #loader(Loader)}.
+   *
+   * <p>The loader may read other keys of its cache. If such a key is already being loaded, the
+   * nested read loads it separately and does not store it, because batches could otherwise wait for
+   * each other. A real cycle throws {@link RecursiveLoadException}.
    *
    * @param <K1> the key type of the returned builder
    * @param function reads up to {@link #maxBulkSize} keys from the source
@@ -252,6 +262,12 @@ public final class CacheBuilder<K, V> {
    * probability grows as the expiry approaches, and with the value's load time, which counts as at
    * least 1 ms and at most a tenth of the TTL. It cannot be combined with {@link #earlyRefreshAt}.
    *
+   * <p>With slow loads, high traffic and a high beta, values are {@linkplain
+   * CacheEvent.RefreshTooEarly refreshed too early}. A value from {@code put} counts as having
+   * loaded in 1 ms, so under light traffic it may expire without a refresh. A failed refresh keeps
+   * the value, and is retried after {@link #coolDown}. If its result was skipped or too large, the
+   * retry waits at least a second.
+   *
    * @param beta 0 (off) to 10; 0 by default. Start with 1; higher values refresh earlier.
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
@@ -321,7 +337,9 @@ public final class CacheBuilder<K, V> {
    *
    * <p>If the loading process crashes, another takes over only when the {@linkplain #leaseTime fill
    * lease} has expired. By default, that lease lasts no more than {@linkplain #leaseCap two fifths
-   * of this wait}, which leaves time for the next load.
+   * of this wait}, which leaves time for the next load. The default wait covers a crash for loads
+   * of up to 1.6 seconds. A loader that hangs keeps its lease until {@link #maxLoadTime}, so its
+   * waiters time out unless {@link #adaptiveWaiting} is on.
    *
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    * @throws IllegalArgumentException if it is out of range
@@ -333,8 +351,8 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether callers may stop waiting for a load that hangs or is of no use to them. If not,
-   * callers wait for a load in progress until {@link #maxWait}.
+   * Sets whether callers may stop waiting for a load that hangs, or whose result they cannot use.
+   * If not, callers wait for a load in progress until {@link #maxWait}.
    *
    * <p>When a load takes three times as long as usual (at least 1 second, or 5 seconds before the
    * first load has ended), one waiter in the fleet starts a <em>hedged</em> load. More follow at
@@ -360,8 +378,9 @@ public final class CacheBuilder<K, V> {
    * #renewal renewal}.
    *
    * <p>By default the duration is adaptive: twice the slowest of the process's last 100 loads, or
-   * 10 seconds before its first. Both are clamped between {@link #leaseFloor} and {@link
-   * #leaseCap}, which makes it 1 to 2 seconds with the default {@link #maxWait}.
+   * 10 seconds before its first. Failed loads do not count. The duration is clamped between {@link
+   * #leaseFloor} and {@link #leaseCap}, which makes it 1 to 2 seconds with the default {@link
+   * #maxWait}.
    *
    * <p>Keep a fixed duration plus the time of one load below {@code maxWait}. Otherwise callers get
    * a {@link FillTimeoutException} after a crash.
@@ -476,6 +495,11 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets the failure backoff: how long after a failed load no process retries the key. During that
    * time, callers immediately get a stale value, their fallback or a {@link LoadFailedException}.
+   * An application's own retry therefore gets the old failure unless it waits longer than this.
+   *
+   * <p>A failed load starts the backoff only if it still holds the key's lease. A {@linkplain
+   * #adaptiveWaiting hedged load} takes that lease over, so the failure of the slow load that it
+   * hedges starts no backoff.
    *
    * @param duration 0 (no backoff) to 1 day; 1 second by default
    * @throws IllegalArgumentException if it is out of range
@@ -503,8 +527,9 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets how long this process keeps the values that it loads during a store outage, so that not
    * every call reaches the source. A cache keeps at most 10,000 such values, and none beyond its
-   * TTL. They can miss invalidations from other processes, so {@linkplain CallOptions#alwaysFresh()
-   * always-fresh calls} never get them.
+   * TTL. An invalidation in this process discards them. One from another process arrives only if
+   * Redis is merely out of memory, so {@linkplain CallOptions#alwaysFresh() always-fresh calls}
+   * never get them.
    *
    * @param duration 0 (keep none) to 1 day; 5 seconds by default
    * @throws IllegalArgumentException if it is out of range
@@ -524,6 +549,10 @@ public final class CacheBuilder<K, V> {
    * caller whose load is rejected or still queued after {@link #maxWait} gets a stale value or its
    * fallback. Without either, it gets a {@link TooManyLoadsException} if the queue is full, or a
    * {@link FillTimeoutException} after {@code maxWait}.
+   *
+   * <p>The queue is first in, first out, and a load leaves it when it has no callers left. A permit
+   * is returned when the loader ends, or at {@link #maxLoadTime}. If {@link
+   * Paddock.Builder#maxConcurrentLoads} is set too, a load needs a permit from each.
    *
    * <p>The limit does not apply to nested loads on a loader's thread, to {@code getAll}, or to
    * calls that bypass the cache.
@@ -567,8 +596,9 @@ public final class CacheBuilder<K, V> {
    * <p>Up to {@link #maxQueuedLoads} loads queue for a permit, and those with waiting callers go
    * before background refreshes. A caller without a permit after {@link #maxWait} gets a stale
    * value, its fallback or a {@link TooManyLoadsException}. One call of a bulk loader takes one
-   * permit, and a nested load borrows the permit of the outer load. If the store is unavailable,
-   * each process uses its last known share of the permits.
+   * permit, and its wait counts as load time. A nested load borrows the permit of the outer load,
+   * and calls that bypass the cache need none. If the store is unavailable, each process uses its
+   * last known share of the permits.
    *
    * @param limit none by default; within one {@link Paddock}, limits with the same name must be
    *     equal
@@ -581,7 +611,8 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets a prefix for this cache's keys in the store, such as {@code "shop:"}. Use it when several
-   * applications share one Redis.
+   * applications share one Redis. Colliding keys are detected only among the caches of one {@link
+   * Paddock}.
    *
    * @param prefix at most 200 characters; empty by default
    * @throws IllegalArgumentException if it is longer, or has an unpaired surrogate
@@ -640,7 +671,8 @@ public final class CacheBuilder<K, V> {
    * default.
    *
    * <p>Writes by other processes arrive as pub/sub notifications, usually within milliseconds. If a
-   * notification is lost, the old value is served for up to {@code nearTimeToLive}.
+   * notification is lost, the old value is served for up to {@code nearTimeToLive}. The near cache
+   * is emptied whenever Paddock subscribes or reconnects. Its hits never start an early refresh.
    *
    * <p>All callers get the same object and must not modify it. Keys must be immutable and implement
    * {@code equals} and {@code hashCode}; array keys skip the near cache. A near cache cannot be
@@ -712,7 +744,8 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets the clock skew that tag invalidation tolerates between Redis servers, such as the
    * primaries of a cluster or a primary and its replica. A value whose load starts within this time
-   * after its tag was invalidated may be loaded a second time. It requires {@link #tagLag}.
+   * after its tag was invalidated may be loaded a second time. A {@code put} is not affected. Use
+   * the same skew in every process. It requires {@link #tagLag}.
    *
    * @param skew 0 to 1 hour; 100 ms by default
    * @throws IllegalArgumentException if it is out of range
@@ -728,6 +761,9 @@ public final class CacheBuilder<K, V> {
    * instead of in the background. Use this if the loader needs thread-local state. That caller gets
    * the new value, or the old one if the load fails. All other callers get the old value
    * immediately.
+   *
+   * <p>In the background, a cache runs up to 64 refreshes at a time and queues 10,000 more. Further
+   * ones are left to a later read.
    *
    * @param on false by default: refreshes run in the background
    * @throws IllegalStateException if it was set before
@@ -771,8 +807,8 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets whether a loader's exception, or a value marked {@link LoadContext#skipCaching}, also goes
    * to the callers waiting for that load. If not, waiters run their own loaders concurrently after
-   * a skipped value. After a failure one waiter retries for all, subject to {@link #coolDown};
-   * after a second failure each runs its own loader.
+   * a skipped value, which also removes any old one. After a failure one waiter retries for all,
+   * subject to {@link #coolDown}; after a second failure each runs its own loader.
    *
    * @param on true by default
    * @return this
@@ -955,7 +991,7 @@ public final class CacheBuilder<K, V> {
     if (enabled != null) {
       cache.setEnabled(enabled);
     }
-    // A cache only takes keys, so one for all K serves as one for some of them.
+    // Safe, because a cache that accepts every K also accepts every K1.
     @SuppressWarnings("unchecked")
     Cache<K1, V> narrowed = (Cache<K1, V>) cache;
     return narrowed;
@@ -1026,9 +1062,7 @@ public final class CacheBuilder<K, V> {
     }
   }
 
-  /**
-   * This builder, for keys of a narrower type. What was set before takes all K, so these as well.
-   */
+  /** Narrows the key type. This is safe, because the options set so far accept every K. */
   @SuppressWarnings("unchecked")
   private <K1 extends K> CacheBuilder<K1, V> narrowed() {
     return (CacheBuilder<K1, V>) this;

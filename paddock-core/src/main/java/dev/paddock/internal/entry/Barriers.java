@@ -32,31 +32,26 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What this process knows of the barriers of one cache: one for each tag, and one for all values.
- */
+/** Caches the invalidation timestamps (barriers) of one cache and of its tags. */
 public final class Barriers {
   /*
-   * A barrier is a moment of the store's clock: values whose loads began no later are outdated. It
-   * only rises. What is known of it holds as of the moment when the read was sent that told it:
+   * A barrier is a time on the store's clock, and only moves forward. A value is outdated if its
+   * load began at or before one of its barriers.
    *
-   *   lag 0   a call goes by what was read after it had begun
-   *   lag L   a call goes by what was read no more than L ago; from L/2 on it is read again, beside
-   *           the calls, so that those of a cache in use never wait for it
+   * A cached barrier is as old as the read that fetched it, counted from when that was sent. With a
+   * tagLag of 0, a call needs a read that was sent after the call began. Otherwise the read may be
+   * up to tagLag old. It is repeated in the background after half that time, so that calls to a
+   * busy cache never wait for it. Only one batch of reads is in flight, and calls that arrive
+   * meanwhile share the next.
    *
-   * Messages raise what is known at once, but are no read: one that is lost costs the lag, not the
-   * promise.
+   * Pub/sub notifications advance a cached barrier immediately, but do not count as reads. A lost
+   * notification therefore delays an invalidation by tagLag at most.
    *
-   * A load that begins after this process knows of a barrier is younger than whatever raised it,
-   * however the clocks of the store's parts differ: its start counts as no earlier. That spares
-   * loads the allowed skew, by which barriers are set ahead.
-   *
-   * It counts as known only a moment later: a load that begins at once, and a barrier that is raised
-   * in the same millisecond after it, would get the same time. `invalidateTag` returns after that
-   * moment, so what its caller does next is younger.
-   *
-   * Reads go in rounds: while one is under way those who come collect for the next, which is sent
-   * after they came.
+   * Barriers are set tagSkew into the future, which would also outdate loads that begin just after
+   * an invalidation. But a load that begins after this process has seen a barrier is certainly
+   * newer, so its start time is moved past that barrier. This applies only after SETTLING_NANOS,
+   * because a second invalidation in the same millisecond would get the same timestamp and miss
+   * the load. invalidateTag waits that long, so its caller's next load counts as newer.
    */
   public enum Verdict {
     GOOD,
@@ -72,23 +67,29 @@ public final class Barriers {
   static final int KNOWN_MAX = 100_000;
   private static final String TAG = "t";
 
-  /** More than two milliseconds of the store's clock, in which barriers are told. */
+  /**
+   * The delay before loads count as newer than a barrier: just over two ticks of the store's
+   * millisecond clock.
+   */
   public static final long SETTLING_NANOS = 2_100_000L;
 
-  /** Longer ago than any lag. */
+  /** An age that exceeds any {@code tagLag}. */
   private static final long NEVER_NANOS = Long.MAX_VALUE / 2;
 
   private static final long MIN_RETENTION_MILLIS = 24L * 3600 * 1000;
 
-  /** The longest TTL, because values stored without versions rely on the marker of a clear. */
+  /**
+   * How long the marker of a clear is kept. It equals the longest possible TTL, because values
+   * without marker versions rely on it.
+   */
   private static final long CLEAR_MILLIS = 3650 * MIN_RETENTION_MILLIS;
 
   /**
-   * One barrier as it is known.
+   * A cached barrier.
    *
-   * @param millis where it is; 0 if it was never raised
-   * @param asOfNanos when the read was sent that told it
-   * @param sinceNanos since when this process knows it
+   * @param millis its timestamp; 0 if it was never raised
+   * @param asOfNanos when the latest read of it was sent
+   * @param sinceNanos the local time from which a starting load counts as newer
    */
   private record State(long millis, long asOfNanos, long sinceNanos) {}
 
@@ -126,9 +127,9 @@ public final class Barriers {
   private Round next = new Round(); // guarded by lock
 
   /**
-   * Knows nothing yet.
+   * Creates an empty cache of barriers.
    *
-   * @param lifeMillis how long values of the cache are kept, unless they have a TTL of their own
+   * @param lifeMillis how long the cache's values are kept by default
    */
   public Barriers(
       EngineContext engine,
@@ -154,7 +155,7 @@ public final class Barriers {
     return TAG + tag;
   }
 
-  /** The labels of a value's markers: the cache's, then each tag's. */
+  /** Returns the labels of a value's markers: the cache's, then each tag's. */
   static List<String> labelsOf(List<String> tags) {
     List<String> labels = new ArrayList<>(tags.size() + 1);
     labels.add(ALL);
@@ -164,7 +165,7 @@ public final class Barriers {
     return labels;
   }
 
-  /** The longest TTL of a value without marker versions, which its markers must outlive. */
+  /** Returns the longest TTL of a value without marker versions, which its markers must outlive. */
   public long retentionMillis() {
     return retentionMillis;
   }
@@ -174,7 +175,7 @@ public final class Barriers {
   }
 
   public BarrierRequest request(String label) {
-    // Longer than any value that was loaded before it, whose load may end later.
+    // The marker must outlive every value that it invalidates, including those still being loaded.
     return request(label, Math.max(2 * retentionMillis, label.equals(ALL) ? CLEAR_MILLIS : 0));
   }
 
@@ -217,7 +218,7 @@ public final class Barriers {
         });
   }
 
-  /** The number of invalidations that this process has started. */
+  /** Returns the number of invalidations that this process has started. */
   long raises() {
     return raises.get();
   }
@@ -230,7 +231,7 @@ public final class Barriers {
     return knownOf(label).stored;
   }
 
-  /** How long before it was read a marker was raised. */
+  /** Returns the time between a marker's last invalidation and this read of it. */
   long ageMillis(Marker marker) {
     return marker.nowMillis() + skewMillis - marker.barrierMillis();
   }
@@ -246,9 +247,8 @@ public final class Barriers {
   }
 
   /**
-   * Judges a value for a call.
-   *
-   * @param callNanos when the call began
+   * Checks an entry against the cached barriers. Returns {@code UNKNOWN} if they are too old for a
+   * call that began at {@code callNanos}.
    */
   public Verdict judge(StoredEntry entry, long callNanos) {
     return judge(entry.tags(), entry.loadStartMillis(), callNanos);
@@ -259,7 +259,7 @@ public final class Barriers {
       return Verdict.OUTDATED;
     }
     long now = env.nanoTime();
-    // The earlier of the two where there is a lag: what was read since the call began always does.
+    // A read is recent enough if it was sent within the lag, or after the call began.
     long notBefore = lagNanos == 0 || callNanos - (now - lagNanos) < 0 ? callNanos : now - lagNanos;
     boolean unknown = false;
     boolean aging = false;
@@ -268,7 +268,7 @@ public final class Barriers {
       if (state != null && loadStartMillis <= state.millis) {
         return Verdict.OUTDATED;
       }
-      // A tie may be either way.
+      // With equal times the order is unknown, so read again.
       if (state == null || state.asOfNanos - notBefore <= 0 || state.asOfNanos - missedNanos < 0) {
         unknown = true;
       } else {
@@ -284,7 +284,7 @@ public final class Barriers {
     return Verdict.GOOD;
   }
 
-  /** Reads again beside the calls, unless a read is under way. */
+  /** Rereads the barriers in the background, unless a read is in progress. */
   private void refresh(List<String> tags) {
     lock.lock();
     try {
@@ -297,12 +297,12 @@ public final class Barriers {
     learn(tags, unused -> {});
   }
 
-  /** Whether callers that came while a value was loaded may share it. */
+  /** Returns whether callers that came while a value was loaded may share it. */
   public boolean mayShare(List<String> tags, long loadStartMillis) {
     return lagNanos > 0 && judge(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
   }
 
-  /** Whether a value is outdated by what is known, however old that is. */
+  /** Returns whether the cached barriers outdate an entry, however long ago they were read. */
   public boolean isOutdated(StoredEntry entry) {
     if (entry.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       return true;
@@ -317,10 +317,11 @@ public final class Barriers {
   }
 
   /**
-   * When a load counts as begun.
+   * Returns the start time to store for a load, moved past every barrier that was known when it
+   * began.
    *
-   * @param earliestMillis by the store's clock, at the least
-   * @param nanos by this process's
+   * @param earliestMillis a lower bound for the start on the store's clock
+   * @param nanos the start on the local clock
    */
   public long startOf(List<String> tags, long earliestMillis, long nanos) {
     long start = earliestMillis;
@@ -333,7 +334,7 @@ public final class Barriers {
     return start;
   }
 
-  /** Reads the barriers of some tags and that of all values; then tells whether it could. */
+  /** Reads the barriers of the tags and the cache. The callback gets the failure, or null. */
   public void learn(List<String> tags, Consumer<@Nullable StoreException> then) {
     Round now = null;
     lock.lock();
@@ -391,7 +392,7 @@ public final class Barriers {
     }
   }
 
-  /** What somebody else has written there may have taken the place of a barrier: raise it anew. */
+  /** Raises an unreadable marker, because the foreign data may have replaced an invalidation. */
   private void mend(
       String label,
       StoreKey key,
@@ -429,14 +430,14 @@ public final class Barriers {
     } finally {
       lock.unlock();
     }
-    // The next one first: those who collected meanwhile should not wait for this batch.
+    // Send the next batch first, so that it does not wait for these callbacks.
     if (following != null) {
       send(following);
     }
     round.waiting.forEach(waiting -> waiting.accept(failure.get()));
   }
 
-  /** Takes where a barrier is, as the answer to a command that was sent then. */
+  /** Updates a cached barrier from the reply to a command that was sent at {@code asOfNanos}. */
   private void tell(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
     Known by = knownOf(label);
@@ -454,7 +455,7 @@ public final class Barriers {
         });
   }
 
-  /** A message says that a barrier was raised. It is kept only where somebody goes by it. */
+  /** Applies an invalidation notification. Tags that this process has not cached are ignored. */
   public void raised(String label, long millis) {
     Known by = label.equals(ALL) ? all : known.getIfPresent(label);
     if (by == null) {
@@ -475,7 +476,7 @@ public final class Barriers {
                     : new State(millis, before.asOfNanos, now + SETTLING_NANOS));
   }
 
-  /** Notifications may have been missed, so what was read before now is read again. */
+  /** Forces all barriers to be read again, because notifications may have been missed. */
   void missed() {
     missedNanos = env.nanoTime();
   }

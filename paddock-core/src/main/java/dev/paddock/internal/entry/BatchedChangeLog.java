@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Sends one command to the log at a time, with all the requests that have come up meanwhile. */
+/** Batches requests to the change log, with one command in flight at a time. */
 final class BatchedChangeLog {
 
   /** The failure of all requests to a store that keeps no log for this client. */
@@ -39,10 +39,13 @@ final class BatchedChangeLog {
   /** The server's clock and ours may drift apart by one part in this many. */
   private static final int DRIFT = 100;
 
-  /** The reply is the earliest local time that surely follows the last change. */
+  /**
+   * A queued request. Its reply is the earliest local time that is certainly after the subject's
+   * last change.
+   */
   private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
-  /** The server's clock showed at least so much when its reply arrived. */
+  /** A reading of the server's clock, and the local time at which it arrived. */
   private record Sample(long micros, long heardNanos) {
     long latestNanosAt(long serverMicros) {
       long nanos = (serverMicros - micros) * 1_000;
@@ -59,8 +62,9 @@ final class BatchedChangeLog {
   private volatile @Nullable Sample clock;
 
   /**
-   * When this process heard of its latest changes, by their server time. These need no allowance
-   * for drift. Only the reply to the one command in flight uses the map.
+   * Maps the server time of this process's recent changes to the local time of their replies, so
+   * that they need no allowance for drift. It needs no lock, because only one reply is handled at a
+   * time.
    */
   private final TreeMap<Long, Long> ownChanges = new TreeMap<>();
 
@@ -68,7 +72,7 @@ final class BatchedChangeLog {
   private volatile long reportedGaps;
   private final AtomicLong replies = new AtomicLong();
 
-  /** The store's stages always complete. */
+  /** Creates a log on a store whose stages must always complete. */
   BatchedChangeLog(
       Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store) {
     this.env = env;
@@ -92,12 +96,11 @@ final class BatchedChangeLog {
     return all;
   }
 
-  /** Makes the next command that succeeds record a change of everything first. */
+  /** Makes the next successful command mark every subject as changed, to cover lost records. */
   void noteGap() {
     gaps.incrementAndGet();
   }
 
-  /** Counts the commands that the log has answered. */
   long replies() {
     return replies.get();
   }
@@ -137,7 +140,7 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // After a failure, the sender goes on even if it has found nothing to fail.
+      // Draining the queue after a failure keeps the flag set, because sendNext follows.
       sending = !taken.isEmpty() || most > BATCH;
     } finally {
       lock.unlock();
@@ -165,7 +168,7 @@ final class BatchedChangeLog {
                 reportedGaps = gap;
                 answer(batch, times, sentNanos);
               } else {
-                // Those who waited for this command must not wait for a timeout of their own.
+                // Fail the queued requests too, so that they do not wait for a second timeout.
                 fail(take(Integer.MAX_VALUE), error);
                 fail(batch, error);
               }
@@ -196,7 +199,8 @@ final class BatchedChangeLog {
   }
 
   /**
-   * Keeps the reply that came back fastest, unless the new one proves that the clock has been set.
+   * Returns the best clock sample. That is the fastest reply so far, unless the new one shows that
+   * the server's clock has jumped.
    */
   private Sample heard(Sample sample, long sentNanos) {
     Sample known = clock;

@@ -18,10 +18,10 @@ import java.util.concurrent.TimeUnit;
  * whether that happens much too early. Thread-safe.
  */
 public final class EarlyRefresh {
-  /** A load time of 0 would never be early. */
+  /** The minimum load time for XFetch, because a time of 0 would never trigger a refresh. */
   private static final double MIN_DELTA_MILLIS = 1;
 
-  /** However long a load took, it is counted as no more than this part of the TTL. */
+  /** The maximum load time for XFetch, as a fraction of the TTL. */
   private static final double MAX_DELTA_PART = 0.1;
 
   private static final int JUDGED_REFRESHES = 16;
@@ -48,13 +48,12 @@ public final class EarlyRefresh {
     this.part = config.earlyRefreshAt();
   }
 
-  /** Whether a value is ever refreshed early. */
   public boolean isOn() {
     return beta > 0 || part < 1;
   }
 
   /**
-   * Decides for one hit.
+   * Returns whether this hit should start a refresh.
    *
    * @param random uniform in [0, 1)
    */
@@ -72,12 +71,12 @@ public final class EarlyRefresh {
   }
 
   /**
-   * XFetch, the probabilistic early expiration of Vattani, Chierichetti and Lowenstein: "Optimal
-   * Probabilistic Cache Stampede Prevention", VLDB 2015, algorithm 1: refresh if {@code now - delta
-   * * beta * ln(U) >= expiry}, U uniform in (0, 1].
+   * Implements XFetch, the probabilistic early expiration of Vattani, Chierichetti and Lowenstein:
+   * "Optimal Probabilistic Cache Stampede Prevention", VLDB 2015, algorithm 1: refresh if {@code
+   * now - delta * beta * ln(U) >= expiry}, U uniform in (0, 1].
    *
-   * @param leftMillis until the value expires
-   * @param spanMillis for how long it was fresh in all
+   * @param leftMillis the time until the value expires
+   * @param spanMillis the value's whole TTL
    * @param loadMillis how long its load took
    * @param random uniform in [0, 1)
    */
@@ -88,7 +87,7 @@ public final class EarlyRefresh {
     return -delta * beta * Math.log(1 - random) >= leftMillis;
   }
 
-  /** Takes that a refresh has been begun early, for the warning. */
+  /** Records an early refresh, and emits an event if recent ones left too much of the TTL. */
   public void begun(String key, StoredEntry entry, long nowMillis) {
     if (beta <= 0 || !events.on()) {
       return;

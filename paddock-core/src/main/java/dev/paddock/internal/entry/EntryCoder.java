@@ -43,7 +43,7 @@ public final class EntryCoder<V> {
     return schemaVersion;
   }
 
-  /** What is to be stored: the bytes, and whether they are compressed. */
+  /** An encoded value, possibly compressed. */
   public static final class Payload {
     final byte[] bytes;
 
@@ -99,9 +99,9 @@ public final class EntryCoder<V> {
   }
 
   /**
-   * Decodes the payload of an entry that is not negative and of this schema version.
+   * Decodes an entry, which must not be negative and must have this cache's schema version.
    *
-   * @throws RuntimeException of any kind if that is impossible
+   * @throws RuntimeException if decoding fails
    */
   public V decode(StoredEntry entry) {
     byte[] bytes = entry.payload();
@@ -174,7 +174,7 @@ public final class EntryCoder<V> {
         if (count == 0 && (inflater.needsInput() || inflater.needsDictionary())) {
           throw new CodecException("a compressed payload is cut short", null);
         }
-        // Checked while it grows: a small payload may unpack to any size.
+        // Check the size while inflating, because a small payload can expand to any size.
         if (out.size() + (long) count > config.maxValueBytes()) {
           throw tooLarge();
         }

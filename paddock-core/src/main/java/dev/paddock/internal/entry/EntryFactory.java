@@ -27,7 +27,10 @@ public final class EntryFactory {
   /** When a value was loaded, by the store's clock and by ours, and under which lease. */
   public record Origin(long startMillis, long startNanos, long loadNanos, long epoch, long seq) {}
 
-  /** With an absent payload, removes the stored value under the same checks as any fill. */
+  /**
+   * A TTL that expires immediately. A fill with it and a negative entry removes the stored value,
+   * subject to the usual lease checks.
+   */
   public static final Ttl EXPIRED = new Ttl(0, 1);
 
   private final EngineContext engine;
@@ -49,7 +52,7 @@ public final class EntryFactory {
     this.space = space;
   }
 
-  /** Draws a TTL; null arguments stand for the cache's settings. */
+  /** Computes a TTL with jitter. A null argument selects the cache's setting. */
   public Ttl ttl(@Nullable Duration own, boolean negative, @Nullable Duration staleWindow) {
     Duration base =
         own != null ? own : negative ? config.negativeTimeToLive() : config.timeToLive();
@@ -63,9 +66,9 @@ public final class EntryFactory {
   }
 
   /**
-   * Shortens a TTL by a random part.
+   * Shortens a TTL by a random fraction.
    *
-   * @param jitter the largest part, 0 to 0.5
+   * @param jitter the largest fraction, 0 to 0.5
    * @param random uniform in [0, 1)
    */
   public static long jittered(long millis, double jitter, double random) {
@@ -74,7 +77,7 @@ public final class EntryFactory {
 
   /**
    * Combines the tags of a loader and a call. A reload that names none keeps those of the entry it
-   * replaces, so the value stays within reach of its tags.
+   * replaces, so that invalidating those tags still affects the value.
    *
    * @param inherit whether to keep the replaced entry's tags in any case
    */
@@ -116,7 +119,9 @@ public final class EntryFactory {
         payload.bytes);
   }
 
-  /** Whether values record the versions of their markers, so that a load needs a snapshot. */
+  /**
+   * Returns whether values record the versions of their markers, so that a load needs a snapshot.
+   */
   public boolean usesMarkers() {
     return barriers != null && barriers.commands.isSupported();
   }
@@ -145,9 +150,10 @@ public final class EntryFactory {
   }
 
   /**
-   * Starts the entry of a put, at the time of the call.
+   * Creates the entry of a put, timestamped at the time of the call.
    *
-   * @return completes the entry when the put is about to be sent, which may take a round trip
+   * @return a step to run just before the put is sent; it adds the marker versions, which may take
+   *     a round trip
    */
   public Consumer<StoreCallback<StoredEntry>> forPut(
       StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags) {

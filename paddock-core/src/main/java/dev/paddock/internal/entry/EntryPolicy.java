@@ -46,7 +46,7 @@ public final class EntryPolicy<V> {
     return pending;
   }
 
-  /** How long a cache keeps values past their TTL. */
+  /** Returns how long a cache keeps values past their TTL. */
   public static Duration kept(CacheConfiguration<?, ?> config) {
     return config.serveStaleFor().compareTo(config.failSafeFor()) >= 0
         ? config.serveStaleFor()
@@ -67,8 +67,8 @@ public final class EntryPolicy<V> {
    * Checks an entry against tag invalidations, and those that the replay queue had to drop.
    *
    * @param sinceNanos when the call began
-   * @param checked whether the entry has passed for this call, so that only a known invalidation
-   *     rejects it
+   * @param checked whether this call has already validated the entry, so that only a known
+   *     invalidation rejects it
    */
   public Barriers.Verdict verdict(
       StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
@@ -120,7 +120,7 @@ public final class EntryPolicy<V> {
         });
   }
 
-  /** Whether an entry may be decoded for a call, regardless of its age. */
+  /** Returns whether an entry may be decoded for a call, regardless of its age. */
   public boolean isGood(StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
     return mismatch(entry) == null
         && verdict(key, entry, sinceNanos, checked) == Barriers.Verdict.GOOD;
@@ -130,12 +130,12 @@ public final class EntryPolicy<V> {
     return store.nowMillis(key) < entry.softExpiryMillis();
   }
 
-  /** Whether an entry is recent enough to be served while it is refreshed. */
+  /** Returns whether an entry is recent enough to be served while it is refreshed. */
   public boolean inStaleWindow(StoreKey key, StoredEntry entry, CallOptions<?, V> options) {
     return inWindow(key, entry, options, staleMillis);
   }
 
-  /** Whether an entry is recent enough to be served when its load fails or times out. */
+  /** Returns whether an entry is recent enough to be served when its load fails or times out. */
   public boolean inFailSafeWindow(StoreKey key, StoredEntry entry, CallOptions<?, V> options) {
     return inWindow(key, entry, options, keptMillis);
   }
@@ -148,7 +148,7 @@ public final class EntryPolicy<V> {
         && store.nowMillis(key) < entry.softExpiryMillis() + millis;
   }
 
-  /** The stale value for a loader to look at; null if it can't be used. */
+  /** Decodes the stale value for a loader's context, or returns null if it is unusable. */
   public @Nullable V decodeStale(StoreKey key, long sinceNanos, StoredEntry entry) {
     if (entry.negative()
         || !isGood(key, entry, sinceNanos, true)
@@ -163,7 +163,9 @@ public final class EntryPolicy<V> {
     }
   }
 
-  /** Whether tag invalidations allow callers that arrived during a load to share its value. */
+  /**
+   * Returns whether tag invalidations allow callers that arrived during a load to share its value.
+   */
   public boolean mayShare(
       @Nullable MarkerSnapshot markers, List<String> tags, long loadStartMillis) {
     if (barriers == null) {

@@ -17,14 +17,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class KeySpace {
   private static final int MAX_REMEMBERED = 1024;
 
-  /** No prefix and cache name together are longer, in bytes. */
+  /** An upper bound for the length of a key prefix plus cache name, in bytes. */
   private static final int MAX_PREFIX = 1024;
 
   private final String cache;
   private final byte[] prefix;
   private final List<KeySpace> nested = new CopyOnWriteArrayList<>();
 
-  /** Prefixes of written keys that a cache built later could claim. */
+  /** The prefixes of the keys written so far, which a cache that is built later must not use. */
   private final Set<StoreKey> used = ConcurrentHashMap.newKeySet();
 
   public KeySpace(CacheConfiguration<?, ?> config) {
@@ -36,7 +36,9 @@ public final class KeySpace {
     return prefix;
   }
 
-  /** Returns the store key for a formatted key, unless it belongs to another cache. */
+  /**
+   * Returns the store key for a formatted key. Throws if it falls within another cache's prefix.
+   */
   public StoreKey key(byte[] formatted) {
     StoreKey key = StoreKey.of(prefix, formatted);
     for (int i = 0; i < nested.size(); i++) {

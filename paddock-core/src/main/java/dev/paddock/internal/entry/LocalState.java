@@ -45,7 +45,7 @@ public final class LocalState<K, V> implements ChangeListener {
 
   private final AtomicLong generation = new AtomicLong();
 
-  /** Makes checking a stamp and writing one step with respect to invalidations. */
+  /** Makes a stamp check and its write atomic with respect to invalidations. */
   private final ShortLock lock = new ShortLock();
 
   private final AtomicBoolean watchingOutage = new AtomicBoolean();
@@ -87,9 +87,7 @@ public final class LocalState<K, V> implements ChangeListener {
     }
   }
 
-  /**
-   * Subscribes for as long as outage values may exist: a full store still accepts invalidations.
-   */
+  /** Subscribes while outage values may exist, since a full Redis still accepts invalidations. */
   public void watchWhileFull() {
     watchUntilNanos =
         engine.env().nanoTime() + config.maxLoadTime().plus(config.outageTimeToLive()).toNanos();
@@ -108,7 +106,9 @@ public final class LocalState<K, V> implements ChangeListener {
     }
   }
 
-  /** Changes whenever the key, or one that shares its stripe, is invalidated. */
+  /**
+   * Returns a counter that changes whenever the key, or one that shares its stripe, is invalidated.
+   */
   public long stamp(StoreKey key) {
     AtomicLongArray changes = stripes;
     return generation.get() + (changes == null ? 0 : changes.get(stripe(key)));

@@ -70,7 +70,7 @@ final class MarkerCommands {
   }
 
   /**
-   * Makes markers exist for at least {@code ttlMillis}.
+   * Creates or extends markers, so that they last at least {@code ttlMillis}.
    *
    * @param force whether to ignore an open circuit breaker, as explicit writes do
    */

@@ -83,7 +83,7 @@ public final class MarkerSnapshot {
     List<String> doubtful = new ArrayList<>();
     replies.forEach(
         (label, reply) -> {
-          // A version from before the load stays, so that readers notice if it has changed.
+          // Keep a version that was read before the load, so that readers notice a later change.
           if (verified.putIfAbsent(label, reply) == null && !predatesLoad(label, reply.marker())) {
             doubtful.add(label);
           }
@@ -108,7 +108,8 @@ public final class MarkerSnapshot {
   }
 
   private boolean isInvalidated(String label, TagLog log) {
-    // A raised marker's timestamp covers all earlier invalidations, so it can do without the log.
+    // An incomplete log does not matter if the marker has a timestamp, which covers all earlier
+    // invalidations.
     return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);
   }
 
@@ -126,7 +127,8 @@ public final class MarkerSnapshot {
       if (barriers.raisedSince(each.getKey(), raises)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
-        // The timestamp alone would not do, because the marker may have been lost since.
+        // Invalidate the entry itself, because the marker with the newer timestamp may have been
+        // lost.
         return entry.withLoadStart(0);
       }
       start = Math.max(start, marker.barrierMillis() + 1);
@@ -134,7 +136,10 @@ public final class MarkerSnapshot {
     return versioned(entry, start);
   }
 
-  /** A load is newer than the timestamps read before it, although those are set ahead. */
+  /**
+   * Moves a load's start time past the timestamps that were read before it, which {@code tagSkew}
+   * may have set in the future.
+   */
   private long startOf(List<String> tags, long loadStartMillis) {
     long start = loadStartMillis;
     for (String label : Barriers.labelsOf(tags)) {
@@ -159,7 +164,7 @@ public final class MarkerSnapshot {
     return requireNonNull(verified.get(label)).marker();
   }
 
-  /** Whether callers that arrived during the load may share its value. */
+  /** Returns whether callers that arrived during the load may share its value. */
   boolean mayShare(List<String> tags, long loadStartMillis) {
     if (failed || !barriers.mayShare(tags, startOf(tags, loadStartMillis))) {
       return false;

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class MarkerVersions {
   /**
-   * What was last seen of a marker.
+   * The last observed state of a marker.
    *
-   * @param sentNanos when the command was sent that returned it
+   * @param sentNanos when the read was sent
    * @param sinceNanos when this process first saw this version
    */
   record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}
@@ -80,7 +80,7 @@ final class MarkerVersions {
     observe(label, NO_VERSION, of(label).logLength, env.nanoTime());
   }
 
-  /** Checks an entry without a command. */
+  /** Checks an entry against the cached versions, without a round trip. */
   Verdict judge(StoredEntry entry) {
     List<Long> versions = entry.markerVersions();
     if (versions.isEmpty()) {
@@ -95,7 +95,10 @@ final class MarkerVersions {
     return Verdict.GOOD;
   }
 
-  /** Without versions, a loss shows only as a tag that is in the log but has no timestamp. */
+  /**
+   * Checks an entry that has no marker versions. A tag's marker counts as lost if the tag is in the
+   * log but has no timestamp.
+   */
   private Verdict judgeUnversioned(StoredEntry entry) {
     Seen cache = of(Barriers.ALL);
     if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {

@@ -15,19 +15,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.Nullable;
 
-/** Values kept in this process for a short while, so that most hits need no command. */
+/** The near (L1) cache, which keeps values in this process so that most hits skip Redis. */
 public final class NearCache<K, V> {
   /*
-   * Validity by stamps
+   * Keys and tags are hashed into stripes, each with a counter that every change increments. An
+   * entry records its key's counter (its stamp) from before it was read, and its tags' counters
+   * from before they were checked. It is valid only while they are unchanged.
    *
-   *   Each key belongs to a stripe by its hash, each tag to another; a change bumps the stripe. A value
-   *   remembers the stamps of its stripes from before it was asked for (its tags': from before it was
-   *   judged by the barriers), and is valid only as long as they are the same. So a change that comes
-   *   between the read of a value and its being kept here is not lost: the value is outdated from the
-   *   start. A change outdates the few others of its stripe too, which costs them a read.
+   * A change that arrives between reading a value and caching it is therefore never lost: the entry
+   * is invalid from the start. Other keys in the same stripe are invalidated too, which costs each
+   * a read.
    *
-   *   The generation does the same for all values at once: after messages may have been missed, and
-   *   when the whole cache is cleared.
+   * The generation is a counter for all entries. It is incremented when the cache is cleared, or
+   * when notifications may have been missed.
    */
   private static final int STRIPES = 1 << 14;
 
@@ -58,9 +58,9 @@ public final class NearCache<K, V> {
   }
 
   /**
-   * Makes an empty one.
+   * Creates an empty cache.
    *
-   * @param maximum the most entries, or the most weight if there is a weigher
+   * @param maximum the maximum number of entries, or their total weight if there is a weigher
    */
   public NearCache(
       Environment env,
@@ -70,7 +70,7 @@ public final class NearCache<K, V> {
     this.env = env;
     this.ttlNanos = ttlNanos;
     this.weigher = weigher;
-    // Never more threads, and the order of things stays the caller's.
+    // Run maintenance on the calling thread, which needs no pool and keeps the order deterministic.
     Caffeine<Object, Object> builder = Caffeine.newBuilder().executor(Runnable::run);
     this.values =
         weigher == null
@@ -86,7 +86,7 @@ public final class NearCache<K, V> {
     return by == null ? 1 : by.weigh(key, near.answer.value());
   }
 
-  /** The answer that is kept for a key; null if there is none that may be used. */
+  /** Returns the cached result for a key, or null if it is missing, expired or invalidated. */
   public @Nullable Lookup<V> get(K key) {
     // Reading the clock is most of a hit's cost, and is cheaper before the lookups than after.
     long now = env.nanoTime();
@@ -101,7 +101,7 @@ public final class NearCache<K, V> {
     return null;
   }
 
-  /** The name in the store of a key that has just been found; null if it has gone since. */
+  /** Returns the store key of a cached entry, or null if the entry has been removed. */
   public @Nullable StoreKey storeKey(K key) {
     Near<V> near = values.getIfPresent(key);
     return near == null ? null : near.key;
@@ -122,7 +122,7 @@ public final class NearCache<K, V> {
     return near.untilNanos - now > 0;
   }
 
-  /** What is to be kept later has to be stamped before it is asked for. */
+  /** Returns the stamp for a later {@link #put}. Take it before reading the value. */
   public long stamp(StoreKey key) {
     return stamp(stripe(key.hashCode()));
   }
@@ -131,7 +131,7 @@ public final class NearCache<K, V> {
     return ((long) generation.get() << 32) | (keyStripes.get(stripe) & 0xffffffffL);
   }
 
-  /** The stamps of tags, to be taken before the value is judged by their barriers. */
+  /** Returns the tags' stamps for a later {@link #put}. Take them before validating the value. */
   public int @Nullable [] tagStamps(List<String> tags) {
     if (tags.isEmpty()) {
       return null;
@@ -147,12 +147,10 @@ public final class NearCache<K, V> {
   }
 
   /**
-   * Keeps an answer, for no longer than it is fresh.
+   * Caches a result, for no longer than it is fresh.
    *
-   * @param askedNanos when the call began that it answers: its time counts from there, for it may
-   *     be as old as that
-   * @param stamp from before it was asked for
-   * @param tagStamps from before it was judged
+   * @param askedNanos when the read began; the near TTL counts from then, because the result may be
+   *     that old
    */
   public void put(
       K key,
@@ -162,7 +160,7 @@ public final class NearCache<K, V> {
       long askedNanos,
       long stamp,
       int @Nullable [] tagStamps) {
-    // Arrays are equal to themselves only: they would be kept and never be found.
+    // Arrays are compared by identity, so an array key would never be found again.
     if (freshMillis <= 0 || stamp != stamp(storeKey) || key.getClass().isArray()) {
       return;
     }
@@ -172,19 +170,18 @@ public final class NearCache<K, V> {
       try {
         values.put(key, new Near<>(answer, storeKey, env.nanoTime() + nanos, stamp, tagStamps));
       } catch (RuntimeException e) {
-        // The weigher, or the key, is the user's: a value that can't be kept is returned all the
-        // same.
+        // An exception from the user's weigher or key must not fail the read.
         return;
       }
     }
   }
 
-  /** A key was changed, here or elsewhere. */
+  /** Invalidates a key that this or another process has changed. */
   public void changed(StoreKey key) {
     keyStripes.incrementAndGet(stripe(key.hashCode()));
   }
 
-  /** A barrier was raised, and is known to {@link Barriers}. */
+  /** Invalidates a tag's entries, or all entries. Update {@link Barriers} first. */
   public void raised(String label) {
     if (label.equals(Barriers.ALL)) {
       clear();
@@ -193,13 +190,13 @@ public final class NearCache<K, V> {
     }
   }
 
-  /** Forgets everything, also what is being read now. */
+  /** Invalidates all entries, including the results of reads in progress. */
   public void clear() {
     generation.incrementAndGet();
     values.invalidateAll();
   }
 
-  /** How many values are kept, about; some of them may be outdated. */
+  /** Returns the approximate number of entries, including invalid ones. */
   public long size() {
     return values.estimatedSize();
   }

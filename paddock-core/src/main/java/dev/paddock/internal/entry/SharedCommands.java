@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 final class SharedCommands<T> {
   private final ShortLock lock = new ShortLock();
 
-  /** Has an entry for each command in flight. */
+  /** For each command in flight, the callers that wait for its next run. */
   private final Map<String, List<StoreCallback<T>>> waiting = new HashMap<>();
 
   void send(String id, Consumer<StoreCallback<T>> command, StoreCallback<T> then) {
@@ -47,7 +47,7 @@ final class SharedCommands<T> {
           }
           callers.forEach(caller -> caller.accept(reply, error));
           if (error != null) {
-            // Otherwise they would wait for a second timeout.
+            // Fail the queued callers too, so that they do not wait for a second timeout.
             next.forEach(caller -> caller.accept(null, error));
           }
         });

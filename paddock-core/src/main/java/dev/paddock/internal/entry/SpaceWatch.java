@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens to the changes of one cache, from the first time that it is of use on. What is missed
- * meanwhile only costs time: near values end by themselves, and barriers are read again.
+ * Subscribes to a cache's change notifications on first use. A missed notification only delays an
+ * invalidation, because near entries expire and timestamps are reread.
  */
 final class SpaceWatch implements ChangeListener {
   private static final long RETRY_NANOS = 5_000_000_000L;
@@ -40,7 +40,7 @@ final class SpaceWatch implements ChangeListener {
     this.barriers = barriers;
   }
 
-  /** Begins, the first time; never blocks. */
+  /** Subscribes on the first call. Never blocks. */
   void start() {
     if (!started.get() && started.compareAndSet(false, true)) {
       subscribe();
@@ -58,7 +58,7 @@ final class SpaceWatch implements ChangeListener {
             (yes, never) -> {
               events.subscribed(Boolean.TRUE.equals(yes));
               if (Boolean.TRUE.equals(yes)) {
-                // What happened before was not told.
+                // Changes before the subscription became active were missed.
                 missed();
               } else {
                 subscription.close();
@@ -91,7 +91,7 @@ final class SpaceWatch implements ChangeListener {
     if (barriers != null) {
       barriers.raised(label, barrierMillis);
     }
-    // After the barrier is known, so that what is kept from here on was judged by it.
+    // Update the near cache second, so that its new entries are checked against the new timestamp.
     if (near != null) {
       near.raised(label);
     }

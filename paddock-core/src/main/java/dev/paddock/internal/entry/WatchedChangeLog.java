@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Bypasses the change log while it alone is out of reach. */
+/** Bypasses the change log while Redis refuses it, or while only the log's shard is down. */
 public final class WatchedChangeLog implements ChangeLog {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -32,7 +32,7 @@ public final class WatchedChangeLog implements ChangeLog {
   public interface Store {
     CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
 
-    /** Whether a key may be on another server than the log. */
+    /** Returns whether a key may be on another server than the log. */
     boolean mayBeApart(Invalidation target);
 
     /** Reads from a key's server. */
@@ -100,8 +100,8 @@ public final class WatchedChangeLog implements ChangeLog {
   }
 
   /**
-   * One request, until the log answers it or the key's shard has answered twice in its place. Once
-   * is not enough, because an outage of both may have just ended.
+   * Waits for the log's reply to one request, and bypasses the log if the key's shard answers two
+   * pings first. One ping is not enough, because an outage of both shards may have just ended.
    */
   private final class Watch {
     final CompletableFuture<Boolean> result = new CompletableFuture<>();
@@ -132,7 +132,7 @@ public final class WatchedChangeLog implements ChangeLog {
 
     private void compare(CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
       if (log.replies() != replies && !reply.isDone()) {
-        // It is only queued behind other requests.
+        // The log is responding, and this request is only queued behind others.
         await(reply, false);
         return;
       }
@@ -155,7 +155,10 @@ public final class WatchedChangeLog implements ChangeLog {
     }
   }
 
-  /** Until the log has answered once, it may be refused, and no load can be stored without it. */
+  /**
+   * Retries a log that has never answered, to find out whether Redis refuses it. Until that is
+   * known, no load can be stored.
+   */
   private void askAgainSoon() {
     if (!store.isClosed() && askingAgain.compareAndSet(false, true)) {
       schedule(
@@ -180,7 +183,7 @@ public final class WatchedChangeLog implements ChangeLog {
     }
   }
 
-  /** Changes went unrecorded up to this moment, so the log must vouch for no earlier reader. */
+  /** Ends the bypass, and outdates all earlier reads because changes went unrecorded. */
   private void resume() {
     bypassed.set(false);
     log.noteGap();

@@ -8,11 +8,12 @@
  * <ul>
  *   <li>{@code EntryFactory} sets the TTL and tags, {@code EntryCoder} encodes and compresses, and
  *       {@code EntryPolicy} decides whether an entry is usable.
- *   <li>{@code LocalState} is what an invalidation discards, including the {@code NearCache}.
+ *   <li>{@code LocalState} holds the local data that an invalidation discards, including the {@code
+ *       NearCache}.
  *   <li>{@code Barriers} caches invalidation timestamps. {@code MarkerVersions} and {@code
  *       MarkerCommands} detect lost markers.
  *   <li>{@code KeySpace} rejects colliding keys, and {@code BatchedChangeLog} reaches the outbox's
- *       change log, which {@code WatchedChangeLog} bypasses while it fails alone.
+ *       change log, which {@code WatchedChangeLog} bypasses while only the log is unavailable.
  * </ul>
  *
  * <p>A value records the versions of its markers, and each cache logs its recent tag invalidations.

@@ -69,7 +69,8 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   /**
-   * Whether an adopted writer protects a cache. It does not if the cache's settings are invalid.
+   * Returns whether an adopted writer protects a cache. It does not if the cache's settings are
+   * invalid.
    */
   public static boolean protects(RedisCacheWriter writer, String cache) {
     AdoptedWriter own = of(writer);
@@ -77,7 +78,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     return known != null && known.cache(cache) != null;
   }
 
-  /** Whether a writer is adopted, and the protection of one of its caches is off. */
+  /** Returns whether a writer is adopted, and the protection of one of its caches is off. */
   public static boolean bypasses(@Nullable Object writer, String cache) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;
@@ -85,14 +86,17 @@ public final class AdoptedWriter implements MethodInterceptor {
     return adopted != null && adopted.bypass() != null;
   }
 
-  /** Whether the outbox has to see the values that an adopted writer stores. */
+  /** Returns whether the outbox has to see the values that an adopted writer stores. */
   public static boolean hasOutbox(RedisCacheWriter writer) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;
     return known != null && known.hasOutbox();
   }
 
-  /** Whether a writer is adopted, and methods that return futures or publishers are protected. */
+  /**
+   * Returns whether a writer is adopted, and methods that return futures or publishers are
+   * protected.
+   */
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
     return isDirect(writer) && writer.supportsAsyncRetrieve();
   }
@@ -107,7 +111,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     return target;
   }
 
-  /** The binder is asked again if the engine has been closed, as after its factory was stopped. */
+  /** Attaches this proxy to an engine. If that engine closes, the supplier provides a new one. */
   void attach(WriterCalls first, Supplier<@Nullable WriterCalls> again) {
     binder = again;
     binding = first;

@@ -54,7 +54,7 @@ public final class Adoption implements AutoCloseable {
 
   private final PaddockProperties properties;
 
-  /** Its first step may look up beans, and its second runs under the lock. */
+  /** Opens stores. The supplier may look up beans, and its function runs under the lock. */
   private final Supplier<Function<FactoryRoute, AdoptedStore>> opener;
 
   private final Interception interception;
@@ -147,7 +147,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** A linkage error's message is only a name. */
+  /** Describes a failure, adding context to a linkage error, whose message is only a name. */
   private static @Nullable String explain(Throwable failure) {
     return failure instanceof LinkageError
         ? "this version of Spring or of the Redis client lacks something that Paddock needs ("
@@ -161,7 +161,7 @@ public final class Adoption implements AutoCloseable {
     return proxy == null ? writer : proxy.target();
   }
 
-  /** Returns null once this is closed. */
+  /** Returns the store for a writer's connection factory, or null after {@link #close}. */
   private @Nullable AdoptedStore storeFor(RedisCacheWriter writer) {
     if (Capabilities.WRITER_OBSTACLE != null) {
       throw new IllegalStateException(Capabilities.WRITER_OBSTACLE);
@@ -198,7 +198,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Returns null while the writer has to work as it does without Paddock. */
+  /** Binds a writer to a new engine, or returns null if none can be opened now. */
   private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = known(factory);
@@ -223,7 +223,7 @@ public final class Adoption implements AutoCloseable {
             () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
   }
 
-  /** Applications that rebuild their factory at runtime would otherwise pile up engines. */
+  /** Keeps stores from piling up in an application that rebuilds its factory at runtime. */
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
@@ -237,7 +237,7 @@ public final class Adoption implements AutoCloseable {
   /**
    * Returns a factory's store, if it has one. Loads and replays must not pass from one database to
    * another, so repointing a factory closes its store. An application may do that for every
-   * request, so only one store a minute makes way for a new one.
+   * request, so at most one store per minute is replaced.
    */
   private @Nullable AdoptedStore known(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);
@@ -257,7 +257,7 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  /** Returns null if this is closed, or has too many stores. */
+  /** Gets or opens a factory's store. Returns null after closing, or if there are too many. */
   private @Nullable AdoptedStore store(RedisConnectionFactory factory, boolean background) {
     while (!closed) {
       AdoptedStore store = known(factory);
@@ -279,7 +279,7 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  /** Returns null if another thread has made a change since the lookups. */
+  /** Opens a store, or returns null after losing a race with another thread. */
   private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
     var observer = onOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);
@@ -330,8 +330,8 @@ public final class Adoption implements AutoCloseable {
   }
 
   /**
-   * Runs an action for each store, including those that are opened later. Only its first step may
-   * look up beans.
+   * Runs an action for each store, including those that are opened later. The function may look up
+   * beans. The consumer that it returns must not, because it may run under the lock.
    */
   public void forEveryStore(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
     List<AdoptedStore> open;

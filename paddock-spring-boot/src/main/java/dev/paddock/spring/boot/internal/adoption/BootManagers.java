@@ -36,7 +36,7 @@ public final class BootManagers implements ImportSelector {
         name + ".RedisCacheManagerBuilderCustomizer", BootManagers.class.getClassLoader());
   }
 
-  /** Keeps the writer that the application's own customizers have chosen. */
+  /** Wraps Spring's default writer. A custom writer is left unchanged. */
   static void customize(RedisCacheManagerBuilder builder, PaddockProperties properties) {
     RedisCacheWriter writer = SpringInternals.writerOf(builder);
     if (writer != null

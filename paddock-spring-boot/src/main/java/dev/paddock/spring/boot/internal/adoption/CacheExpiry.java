@@ -24,7 +24,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** When the values of an adopted cache expire, by the application's settings and by Paddock's. */
+/** Determines the TTL of an adopted cache from the application's and Paddock's settings. */
 public final class CacheExpiry {
   /** Null before Spring Data Redis 3.2, which added TTL functions and time-to-idle. */
   private static final @Nullable Method TTL_FUNCTION =
@@ -32,7 +32,10 @@ public final class CacheExpiry {
 
   private CacheExpiry() {}
 
-  /** The TTL with which a cache would store a value now; null if it is not known or has none. */
+  /**
+   * Returns the TTL with which a cache would store a value now; null if it is not known or has
+   * none.
+   */
   public static @Nullable Duration of(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
     RedisCache redis = behind(cache, read.cache().name());
@@ -116,9 +119,9 @@ public final class CacheExpiry {
   }
 
   /**
-   * How the application lets a cache's values expire.
+   * The expiry that the application has configured for a cache.
    *
-   * @param timeToLive zero if they never do; null if a function decides, or managers disagree
+   * @param timeToLive zero if values never expire; null if a function decides, or managers disagree
    * @param mayRefresh whether early refresh would work, given a TTL
    */
   public record Known(@Nullable Duration timeToLive, boolean mayRefresh) {}
@@ -141,7 +144,10 @@ public final class CacheExpiry {
     return all;
   }
 
-  /** The application's own TTL function is never called with a made-up key. */
+  /**
+   * Returns the constant TTL, or zero for none. Returns null for a custom TTL function, which must
+   * not be called with a dummy key.
+   */
   private static @Nullable Duration fixedTtl(RedisCacheConfiguration configuration) {
     if (TTL_FUNCTION != null
         && !configuration

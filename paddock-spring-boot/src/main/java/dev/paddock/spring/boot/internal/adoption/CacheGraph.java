@@ -51,7 +51,9 @@ public final class CacheGraph {
     return nodes.stream().filter(type::isInstance).map(type::cast);
   }
 
-  /** Whether a proxy, such as a scoped bean's, leads to objects that only a call can reach. */
+  /**
+   * Returns whether a proxy, such as a scoped bean's, leads to objects that only a call can reach.
+   */
   public boolean isIncomplete() {
     return nodes.stream()
         .anyMatch(
@@ -114,7 +116,11 @@ public final class CacheGraph {
         || value instanceof RedisCacheWriter;
   }
 
-  /** Only the JDK's collections are read, since others may be remote, and never cached data. */
+  /**
+   * Returns the caches, managers and writers in an array or JDK collection. Other collections may
+   * be remote, and are skipped. It stops at the first unrelated element, so that it never iterates
+   * over cached data.
+   */
   private static List<?> elements(Object container) {
     Collection<?> elements = List.of();
     if (container instanceof Object[] array) {

@@ -17,8 +17,8 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.data.redis.cache.RedisCache;
 
 /**
- * Finds the caches that their manager renames, as tenant managers do. Only an annotated call shows
- * which name became which.
+ * Finds the caches that their manager renames, as tenant managers do. It learns the mapping by
+ * comparing an annotation's names with the caches that a call resolves.
  */
 public final class CacheNames {
   private final PaddockProperties properties;
@@ -61,7 +61,10 @@ public final class CacheNames {
         : decorated.computeIfAbsent(cache, CacheNames::nameBehind);
   }
 
-  /** A decorator that holds its manager reaches other caches too, and then its own name counts. */
+  /**
+   * Returns the name of the Redis cache behind a decorator. If it reaches several, as through its
+   * manager, returns the decorator's own name.
+   */
   private static String nameBehind(Cache decorator) {
     var names = new CacheGraph(decorator).all(RedisCache.class).map(Cache::getName).toList();
     return names.size() == 1 ? names.get(0) : decorator.getName();

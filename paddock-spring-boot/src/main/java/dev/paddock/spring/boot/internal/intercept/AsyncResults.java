@@ -46,9 +46,7 @@ final class AsyncResults {
   private final Method method;
   private final Function<ContextView, MethodLoad> loads;
 
-  /**
-   * In Paddock's own caches, a load may outlive its subscriber and that subscriber's transaction.
-   */
+  /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
   private final boolean detached;
 
   /** An invocation can proceed only once, so later subscribers reuse its publisher. */
@@ -79,7 +77,7 @@ final class AsyncResults {
         load, load.retrieve(innermost -> (CompletableFuture<@Nullable Object>) invoke()));
   }
 
-  /** Spring's proxy turns the function into a cold Mono, so its body does not run yet. */
+  /** Adapts a Kotlin suspend function, which Spring's proxy has turned into a cold Mono. */
   Mono<?> suspending() {
     Mono<?> body = (Mono<?>) invoke();
     return mono(() -> body);
@@ -123,7 +121,7 @@ final class AsyncResults {
 
   /**
    * As in Spring, the caller that runs the method gets each element as it is emitted. A refresh
-   * holds them back, because its caller gets the hit if it fails.
+   * buffers the elements, so that its caller can still get the cached value if it fails.
    */
   private Flux<Object> flux(Supplier<Flux<Object>> body, boolean refresh) {
     if (detached || refresh) {

@@ -29,7 +29,7 @@ import org.springframework.util.ClassUtils;
 
 /** Decides whether a cache is protected, without creating it. */
 record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
-  /** Judges the cache that a manager or resolver will return for a name. */
+  /** Classifies the cache that a manager or resolver will return for a name. */
   Verdict cache(@Nullable Object source, String name) {
     CacheGraph graph = new CacheGraph(source);
     Verdict verdict = beforeFirstCall(source, graph, name);
@@ -73,12 +73,12 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
         : Verdict.UNKNOWN;
   }
 
-  /** Judges a cache that a call has used. */
+  /** Classifies a cache that a call has used. */
   Verdict resolved(Cache cache) {
     return judge(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
   }
 
-  /** Narrows a cache's verdict to one method. */
+  /** Returns a method's verdict, which depends on its cache's verdict and its return type. */
   Verdict call(Verdict cache, @Nullable Object source, Method method) {
     ResultKind kind = ResultKind.of(method);
     if (cache.equals(Verdict.COORDINATED)) {
@@ -138,7 +138,7 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
                       + "=true, and otherwise set it to false"),
           !declined);
     }
-    // Adoption has logged each of its refusals.
+    // These verdicts need no warning, because Adoption has already logged the cause.
     for (CacheGraph.WriterField field : graph.writerFields()) {
       if (AdoptedWriter.isAdopted(field.writer())) {
         return name.isEmpty() || AdoptedWriter.protects(field.writer(), name)
@@ -153,7 +153,7 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
         false);
   }
 
-  /** A manager that starts without caches creates them on demand. */
+  /** Assumes that a non-Redis manager without any caches creates them on demand. */
   private static boolean createsOtherCaches(CacheManager manager) {
     return !(manager instanceof NoOpCacheManager)
         && !reachesRedis(new CacheGraph(manager))

@@ -16,8 +16,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs a method whose evictions came before it, and revokes their leases again when its result is
- * complete. A load that began in between may have read the row before the method changed it.
+ * Runs a method that has {@code beforeInvocation} evictions, and revokes their leases again when
+ * its result is complete. A load that began in between may have read the row before the method
+ * changed it.
  */
 record EvictingMethod(Method method, CommitRevocations evictions) {
   private static final boolean HAS_REACTOR =
@@ -46,7 +47,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     return method.getReturnType().isAssignableFrom(type);
   }
 
-  /** Runs on any thread without blocking, and spares the load that the method is part of. */
+  /** Returns a non-blocking revocation for any thread. An enclosing load keeps its lease. */
   private Supplier<CompletableFuture<?>> revocation() {
     OpenLoad load = OpenLoad.current();
     return load == null
@@ -54,7 +55,10 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
         : () -> load.<CompletableFuture<?>, RuntimeException>run(evictions::start);
   }
 
-  /** Unlike a dependent stage, it passes failures on unwrapped and passes cancellation back. */
+  /**
+   * Returns a future that completes after the work and the revocation. Unlike a dependent stage, it
+   * does not wrap failures, and it propagates cancellation to the work.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // The outcome reaches the returned future.
   private static CompletableFuture<?> following(
       CompletableFuture<?> work, Supplier<CompletableFuture<?>> revocation) {
@@ -77,9 +81,12 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     return result;
   }
 
-  /** A class of its own, because the JVM cannot verify it without Reactor. */
+  /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class Reactive {
-    /** Returns null for any other result. Spring presents a suspending function as a Mono. */
+    /**
+     * Appends the revocation to a Mono or Flux, and returns null for any other result. Spring
+     * presents a suspending function as a Mono.
+     */
     static @Nullable Object following(@Nullable Object result, EvictingMethod evicting) {
       Mono<?> revocation = Mono.fromFuture(evicting.revocation());
       if (result instanceof Mono<?> mono && evicting.mayReturn(Mono.class)) {

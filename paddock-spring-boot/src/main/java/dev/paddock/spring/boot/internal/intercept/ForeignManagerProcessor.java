@@ -44,12 +44,15 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
     return bean instanceof CacheManager manager && isRequested() ? proxies.around(manager) : bean;
   }
 
-  /** A manager may be created before all post-processors, which is too early for other beans. */
+  /** Checks a copy of the properties, because it may be too early to create their bean. */
   private boolean isRequested() {
     return ForeignCaches.requestedBy(properties()) != null;
   }
 
-  /** The properties bean reports invalid values, with which a refresh goes on. */
+  /**
+   * Binds a copy of the properties. It ignores invalid values, which the properties bean reports
+   * and a Spring Cloud refresh must survive.
+   */
   private PaddockProperties properties() {
     return PropertyBinding.bind(environment, new IgnoreErrorsBindHandler());
   }

@@ -49,7 +49,7 @@ final class IdleProperties {
   private static final String CONFIRM = "confirm-loads";
   private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
 
-  /** Callers get their hits from a method's first cache, and wait there. */
+  /** The properties that matter only on a method's first cache, where its callers read and wait. */
   private static final Set<String> OF_FIRST_CACHE =
       Set.of(
           "early-refresh",
@@ -97,7 +97,8 @@ final class IdleProperties {
       findings.addAll(new AdoptedOptions(name, properties).conflicts());
     }
     for (String name : properties.getCaches().keySet()) {
-      // Spring also makes up a name for each variable.
+      // Skip the map entries that Spring derives from environment variables. Those are checked
+      // below.
       if (!known.contains(name)
           && NamedSettings.variables(name, properties).stream()
               .noneMatch(each -> each.cache().equals(name))) {
@@ -181,7 +182,7 @@ final class IdleProperties {
     }
   }
 
-  /** These limits belong to the Paddock bean, through which no other cache loads. */
+  /** Warns that the process-wide limits apply only to the caches of the Paddock bean. */
   private void checkProcessLimits(Collection<Verdict> verdicts) {
     boolean others =
         !asides.isEmpty()
@@ -254,7 +255,7 @@ final class IdleProperties {
     }
   }
 
-  /** A tenant manager may call the cache "plans" by a name such as "north:plans". */
+  /** Returns whether a name looks like a tenant's variant, such as "north:plans" for "plans". */
   private static boolean renames(String name, String cache) {
     return name.matches("(.*\\P{Alnum})?" + Pattern.quote(cache) + "(\\P{Alnum}.*)?");
   }

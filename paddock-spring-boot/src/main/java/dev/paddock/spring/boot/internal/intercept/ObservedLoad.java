@@ -78,14 +78,14 @@ final class ObservedLoad {
     return result;
   }
 
-  /** The result may be run repeatedly, as by each subscriber. */
+  /** Starts counting a load. The returned action ends it, and each subscriber may safely run it. */
   private Runnable start() {
     Queue<Runnable> ends =
         new ConcurrentLinkedQueue<>(missed.stream().map(Observation::startLoad).toList());
     return () -> Stream.generate(ends::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
   }
 
-  /** A class of its own, because the JVM cannot verify it without Reactor. */
+  /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class Reactive {
     static @Nullable Object onEnd(@Nullable Object publisher, Runnable end) {
       if (publisher instanceof Mono<?> mono) {

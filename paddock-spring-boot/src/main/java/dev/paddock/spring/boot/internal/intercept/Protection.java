@@ -169,7 +169,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     return traces.get();
   }
 
-  /** Readies a cache that was resolved for a call, which startup may not have known of. */
+  /** Adopts a cache, or declares its value type, in case the cache was unknown at startup. */
   void prepare(Cache cache, CacheOperation operation, Method method, Class<?> target) {
     Object backend = nativeCache(cache);
     if (!(backend instanceof dev.paddock.Cache)) {

@@ -158,7 +158,7 @@ public final class ProtectionSummary {
         : "To see the report, set paddock.report-interval=10m, or expose /actuator/paddock.";
   }
 
-  /** Whether a method has an observed cache and no protected one. */
+  /** Returns whether a method has an observed cache and no protected one. */
   private boolean isObserved(String method) {
     Verdict verdict = requireNonNull(methods.get(method));
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
@@ -308,7 +308,7 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Corrects the startup verdict by what a miss has shown.
+   * Corrects the startup verdict when a method first misses.
    *
    * @param unprotected the cache of an unprotected miss, or null if the miss was protected
    */
@@ -327,7 +327,10 @@ public final class ProtectionSummary {
     }
   }
 
-  /** Like {@link #observed}, for a miss that an outage may have kept from a protected load. */
+  /**
+   * Like {@link #observed}, but skips a protected cache, whose unprotected miss may be due to an
+   * outage.
+   */
   void observedIfUnadopted(Method method, Object target, Cache cache) {
     if (!observed.containsKey(new MethodClassKey(method, target.getClass()))
         && !judge.resolved(cache).isProtected()) {
@@ -362,13 +365,13 @@ public final class ProtectionSummary {
     return reasons;
   }
 
-  /** The empty name, which has the default mode, stands for what a resolver chooses. */
+  /** Returns a method's cache names, or "" (for the default mode) if a resolver chooses them. */
   private Set<String> cachesOf(String method) {
     Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
     return names.isEmpty() && !caches.containsValue(Verdict.NATIVE) ? Set.of("") : names;
   }
 
-  /** Returns a reason if the protection of all caches that would protect a method is not on. */
+  /** Returns the reason if none of a method's caches has protection on, and otherwise null. */
   private @Nullable String switchedOff(String method) {
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     String reason = null;

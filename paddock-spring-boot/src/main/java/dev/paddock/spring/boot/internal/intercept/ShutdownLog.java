@@ -30,7 +30,8 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
   private static final class Relay extends Handler {
     @Override
     public void publish(LogRecord line) {
-      // The application's log may be java.util.logging itself, and this module's lines are in it.
+      // Skip this module's own lines, which would loop if the application logs through
+      // java.util.logging.
       if (line.getLevel().intValue() >= Level.WARNING.intValue()
           && !line.getLoggerName().startsWith(Logs.PREFIX)
           && Logger.getLogger("").getHandlers().length == 0) {
@@ -48,7 +49,7 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
   @Override
   public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {}
 
-  /** Just before the replay of failed writes. */
+  /** Makes this bean stop, and so start relaying, just before the final replay of failed writes. */
   @Override
   public int getPhase() {
     return 2;

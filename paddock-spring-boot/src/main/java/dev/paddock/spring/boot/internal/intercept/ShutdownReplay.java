@@ -26,12 +26,15 @@ import org.springframework.context.SmartLifecycle;
  * destroyed is too late, because Spring has stopped the connection factories by then.
  */
 public final class ShutdownReplay implements SmartLifecycle {
-  /** A shorter silence is a stall, even under a shorter command timeout. */
+  /**
+   * How long Redis must be silent before shutdown gives up on it, even with a shorter command
+   * timeout.
+   */
   private static final Duration MIN_SILENCE = Duration.ofSeconds(1);
 
   private final ConfigurableListableBeanFactory beans;
 
-  /** How long each of the two steps may take. */
+  /** The time limit for replaying on the application's connection, and again on a spare one. */
   private final Duration limit;
 
   private volatile boolean running;
@@ -45,7 +48,10 @@ public final class ShutdownReplay implements SmartLifecycle {
     this.beans = beans;
   }
 
-  /** After the web server has drained, and just before the connection factories in phase 0. */
+  /**
+   * Makes this bean stop after the web server has drained, and just before the connection factories
+   * in phase 0.
+   */
   @Override
   public int getPhase() {
     return 1;
@@ -92,7 +98,10 @@ public final class ShutdownReplay implements SmartLifecycle {
     Protection.adoptedStores(beans).forEach(store -> store.route().abandonConnecting());
   }
 
-  /** A lease expires and a fill can be lost, so neither is worth waiting for a silent Redis. */
+  /**
+   * Releases leases and waits for pending fills, but only while Redis responds. Leases expire
+   * anyway, and a lost fill costs only a miss.
+   */
   private static CompletableFuture<?> finishLoads(AdoptedStore store) {
     FactoryRoute route = store.route();
     CompletableFuture<?> released = releaseLeases(store.paddock());
@@ -106,7 +115,7 @@ public final class ShutdownReplay implements SmartLifecycle {
         Collections.max(List.of(store.commandTimeout(), MIN_SILENCE)));
   }
 
-  /** Other instances would wait for loads that die with this one. */
+  /** Keeps other instances from waiting for loads that end with this process. */
   private static CompletableFuture<?> releaseLeases(Paddock engine) {
     return CompletableFuture.allOf(
         engine.caches().stream()

@@ -12,7 +12,7 @@ record Verdict(String mode, String reason, boolean warn) {
   static final Verdict NATIVE = new Verdict("native", "", false);
   static final Verdict COORDINATED = new Verdict("coordinated", "", false);
 
-  /** Only a call shows the cache, which is coordinated unless it can be adopted. */
+  /** The first call will adopt the cache if possible, and coordinate it otherwise. */
   static final Verdict ADOPTED_OR_COORDINATED = new Verdict("adopted or coordinated", "", false);
 
   static final Verdict NOT_BLOCKING =
