@@ -57,13 +57,9 @@ import org.jspecify.annotations.Nullable;
  * unwrapped. Asynchronous callers and others that share the load get it as the cause of a {@link
  * LoadFailedException}. After the {@link Paddock} is closed, reads and writes fail with {@link
  * PaddockClosedException}.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public interface Cache<K, V> {
 
-  /** Returns the name of the cache. */
   String name();
 
   /** Returns the settings of the cache, including the defaults in effect. */
@@ -78,7 +74,6 @@ public interface Cache<K, V> {
    * Like {@link #get(Object, KeyLoader)}, but uses the {@linkplain CacheBuilder#loader(Loader)
    * loader} or {@linkplain CacheBuilder#bulkLoader bulk loader} that the cache was built with.
    *
-   * @return the value, or null if the source has none
    * @throws IllegalStateException if the cache was built without either
    */
   @Nullable V get(K key);
@@ -109,34 +104,23 @@ public interface Cache<K, V> {
 
   /**
    * Like {@link #get(Object, KeyLoader)}, with a loader that also receives a {@link LoadContext}.
-   *
-   * @return the value, or null if the source has none
    */
   default @Nullable V get(K key, Loader<K, V> loader) {
     return get(key, loader, options());
   }
 
-  /**
-   * Like {@link #get(Object, KeyLoader)}, with options for this call.
-   *
-   * @return the value, or null if the source has none
-   */
+  /** Like {@link #get(Object, KeyLoader)}, with options for this call. */
   default @Nullable V get(
       K key, KeyLoader<? super K, ? extends V> loader, CallOptions<K, V> options) {
     return get(key, Loader.of(loader), options);
   }
 
-  /**
-   * Like {@link #get(Object, Loader)}, with options for this call.
-   *
-   * @return the value, or null if the source has none
-   */
+  /** Like {@link #get(Object, Loader)}, with options for this call. */
   @Nullable V get(K key, Loader<K, V> loader, CallOptions<K, V> options);
 
   /**
    * Like {@link #get(Object)}, but does not block. The loader runs on the executor.
    *
-   * @return a future of the value, or of null if the source has none
    * @throws IllegalStateException if the cache was built without a loader
    */
   CompletableFuture<@Nullable V> getAsync(K key);
@@ -149,8 +133,6 @@ public interface Cache<K, V> {
    * <p>Without {@link CacheBuilder#maxConcurrentLoads} or a load timeout, a cache runs up to 256
    * blocking loaders of {@code getAsync} and {@code refresh} at a time. Further loads queue for up
    * to {@link CacheBuilder#maxLoadTime}, and then fail with {@link TooManyLoadsException}.
-   *
-   * @return a future of the value, or of null if the source has none
    */
   default CompletableFuture<@Nullable V> getAsync(K key, KeyLoader<? super K, ? extends V> loader) {
     return getAsync(key, Loader.of(loader), options());
@@ -159,28 +141,18 @@ public interface Cache<K, V> {
   /**
    * Like {@link #getAsync(Object, KeyLoader)}, with a loader that also receives a {@link
    * LoadContext}. For a source that is itself asynchronous, pass {@link Loader#async}.
-   *
-   * @return a future of the value, or of null if the source has none
    */
   default CompletableFuture<@Nullable V> getAsync(K key, Loader<K, V> loader) {
     return getAsync(key, loader, options());
   }
 
-  /**
-   * Like {@link #getAsync(Object, KeyLoader)}, with options for this call.
-   *
-   * @return a future of the value, or of null if the source has none
-   */
+  /** Like {@link #getAsync(Object, KeyLoader)}, with options for this call. */
   default CompletableFuture<@Nullable V> getAsync(
       K key, KeyLoader<? super K, ? extends V> loader, CallOptions<K, V> options) {
     return getAsync(key, Loader.of(loader), options);
   }
 
-  /**
-   * Like {@link #getAsync(Object, Loader)}, with options for this call.
-   *
-   * @return a future of the value, or of null if the source has none
-   */
+  /** Like {@link #getAsync(Object, Loader)}, with options for this call. */
   CompletableFuture<@Nullable V> getAsync(K key, Loader<K, V> loader, CallOptions<K, V> options);
 
   /**

@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <K> the type of the keys; {@code Object} until a type argument, an option or the target of
  *     {@link #build()} narrows it
- * @param <V> the type of the values
  */
 public final class CacheBuilder<K, V> {
   private final String name;
@@ -108,20 +107,12 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets the loader for {@link Cache#get(Object)} and {@link Cache#refresh(Object)}. It cannot be
    * combined with {@link #bulkLoader}.
-   *
-   * @param <K1> the key type of the returned builder
-   * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> loader(KeyLoader<? super K1, ? extends V> function) {
     return loader(Loader.<K1, V>of(function));
   }
 
-  /**
-   * Like {@link #loader(KeyLoader)}, with a loader that also receives a {@link LoadContext}.
-   *
-   * @param <K1> the key type of the returned builder
-   * @throws IllegalStateException if it was set before
-   */
+  /** Like {@link #loader(KeyLoader)}, with a loader that also receives a {@link LoadContext}. */
   public <K1 extends K> CacheBuilder<K1, V> loader(Loader<K1, V> function) {
     CacheBuilder<K1, V> narrowed = narrowed();
     narrowed.loader = once("loader", narrowed.loader, requireNonNull(function, "function"));
@@ -138,9 +129,7 @@ public final class CacheBuilder<K, V> {
    * nested read loads it separately and does not store it, because batches could otherwise wait for
    * each other. A real cycle throws {@link RecursiveLoadException}.
    *
-   * @param <K1> the key type of the returned builder
    * @param function reads up to {@link #maxBulkSize} keys from the source
-   * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> bulkLoader(BulkLoader<K1, V> function) {
     CacheBuilder<K1, V> narrowed = narrowed();
@@ -155,20 +144,13 @@ public final class CacheBuilder<K, V> {
    *
    * @param duration 0 to 1 second; 2 ms by default. 0 batches only the keys that are already
    *     queued.
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> bulkWindow(Duration duration) {
     bulkWindow = once("bulkWindow", bulkWindow, Limits.bulkWindow(duration));
     return this;
   }
 
-  /**
-   * Sets how keys are converted to bytes. The default is {@link KeyFormats#standard()}.
-   *
-   * @param <K1> the key type of the returned builder
-   * @throws IllegalStateException if it was set before
-   */
+  /** Sets how keys are converted to bytes. The default is {@link KeyFormats#standard()}. */
   public <K1 extends K> CacheBuilder<K1, V> keyFormat(KeyFormat<? super K1> format) {
     CacheBuilder<K1, V> narrowed = narrowed();
     narrowed.keyFormat =
@@ -180,9 +162,6 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets what a caller gets when no value arrives in time: an exception, a fallback or an extra
    * load. The default is {@link Otherwise#fail()}.
-   *
-   * @param <K1> the key type of the returned builder
-   * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> otherwise(Otherwise<K1, V> choice) {
     CacheBuilder<K1, V> narrowed = narrowed();
@@ -194,8 +173,6 @@ public final class CacheBuilder<K, V> {
    * Makes callers wait for a fresh value even if the cache keeps stale ones. A call can still opt
    * in with {@link CallOptions#allowStale()}. It cannot be combined with a near cache or {@link
    * #softLoadTimeout}.
-   *
-   * @throws IllegalStateException if it was called before
    */
   public CacheBuilder<K, V> alwaysFresh() {
     alwaysFresh = once("alwaysFresh", alwaysFresh, Boolean.TRUE);
@@ -206,7 +183,6 @@ public final class CacheBuilder<K, V> {
    * Sets whether the cache starts out enabled. See {@link Cache#setEnabled}.
    *
    * @param on true by default
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> enabled(boolean on) {
     enabled = once("enabled", enabled, on);
@@ -217,8 +193,6 @@ public final class CacheBuilder<K, V> {
    * Sets the time to live (TTL): how long a value is fresh, before {@link #jitter} shortens it.
    *
    * @param duration 1 ms to 10 years; 5 minutes by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> timeToLive(Duration duration) {
     timeToLive = once("timeToLive", timeToLive, Limits.timeToLive(duration, "timeToLive"));
@@ -230,8 +204,6 @@ public final class CacheBuilder<K, V> {
    * the stale value immediately while one process refreshes it.
    *
    * @param duration 0 (off) to 10 years; 0 by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> serveStaleFor(Duration duration) {
     serveStaleFor = once("serveStaleFor", serveStaleFor, Limits.window(duration, "serveStaleFor"));
@@ -248,8 +220,6 @@ public final class CacheBuilder<K, V> {
    * fallback applies for all of that time.
    *
    * @param duration 0 to 10 years; 0 by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> failSafeFor(Duration duration) {
     failSafeFor = once("failSafeFor", failSafeFor, Limits.window(duration, "failSafeFor"));
@@ -269,8 +239,6 @@ public final class CacheBuilder<K, V> {
    * retry waits at least a second.
    *
    * @param beta 0 (off) to 10; 0 by default. Start with 1; higher values refresh earlier.
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> earlyRefresh(double beta) {
     if (!(beta >= 0 && beta <= 10)) {
@@ -287,8 +255,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param part above 0 and at most 1; 1 (off) by default. For example, 0.8 refreshes in the last
    *     fifth of the TTL.
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> earlyRefreshAt(double part) {
     if (!(part > 0 && part <= 1)) {
@@ -304,8 +270,6 @@ public final class CacheBuilder<K, V> {
    * together do not expire together.
    *
    * @param part 0 to 0.5; 0.1 by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> jitter(double part) {
     jitter = once("jitter", jitter, checkedJitter(part));
@@ -317,8 +281,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param duration 0 (not cached) to 10 years; by default 30 seconds or the TTL, whichever is
    *     shorter
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> negativeTimeToLive(Duration duration) {
     negativeTimeToLive =
@@ -342,8 +304,6 @@ public final class CacheBuilder<K, V> {
    * waiters time out unless {@link #adaptiveWaiting} is on.
    *
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxWait(Duration duration) {
     maxWait = once("maxWait", maxWait, Limits.maxWait(duration));
@@ -365,7 +325,6 @@ public final class CacheBuilder<K, V> {
    * Set {@link #maxWait} well above the time at which hedging starts.
    *
    * @param on false by default, and true in Spring
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> adaptiveWaiting(boolean on) {
     adaptiveWaiting = once("adaptiveWaiting", adaptiveWaiting, on);
@@ -388,7 +347,6 @@ public final class CacheBuilder<K, V> {
    * @param duration 1 ms to 1 day; {@link #build()} also checks that it is between {@link
    *     #leaseFloor} and {@link #leaseCap}
    * @throws IllegalArgumentException if it is not between 1 ms and 1 day
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> leaseTime(Duration duration) {
     leaseTime = once("leaseTime", leaseTime, Limits.span(duration, "leaseTime"));
@@ -401,8 +359,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param duration 1 ms to 1 day. The default is 1 second or {@link #leaseCap}, whichever is
    *     shorter, or 100 ms if {@link #leaseTime} is set.
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> leaseFloor(Duration duration) {
     leaseFloor = once("leaseFloor", leaseFloor, Limits.span(duration, "leaseFloor"));
@@ -416,8 +372,6 @@ public final class CacheBuilder<K, V> {
    * @param duration 1 ms to 1 day. The default is two fifths of {@link #maxWait}, between {@link
    *     #leaseFloor} and 5 minutes, so that waiters outlast a crash. It is 5 minutes if {@link
    *     #leaseTime} is set, renewal is off, or {@code maxWait} does not exceed the floor.
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
     leaseCap = once("leaseCap", leaseCap, Limits.span(duration, "leaseCap"));
@@ -429,7 +383,6 @@ public final class CacheBuilder<K, V> {
    * the lease's duration, except that an adaptive lease is first renewed halfway through.
    *
    * @param enabled true by default
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> renewal(boolean enabled) {
     renewal = once("renewal", renewal, enabled);
@@ -445,8 +398,6 @@ public final class CacheBuilder<K, V> {
    * until it returns. See {@link #hardLoadTimeout}.
    *
    * @param duration 1 ms to 1 day; 30 seconds by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxLoadTime(Duration duration) {
     maxLoadTime = once("maxLoadTime", maxLoadTime, Limits.span(duration, "maxLoadTime"));
@@ -463,8 +414,6 @@ public final class CacheBuilder<K, V> {
    * its thread-local state. See {@link #taskDecorator}.
    *
    * @param duration 1 ms to 1 day, from the start of the call; none by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> softLoadTimeout(Duration duration) {
     softLoadTimeout =
@@ -483,8 +432,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param duration 1 ms to 1 day, from the start of the load; none by default. It must be between
    *     {@link #softLoadTimeout} and {@link #maxLoadTime}.
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> hardLoadTimeout(Duration duration) {
     hardLoadTimeout =
@@ -502,8 +449,6 @@ public final class CacheBuilder<K, V> {
    * hedges starts no backoff.
    *
    * @param duration 0 (no backoff) to 1 day; 1 second by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> coolDown(Duration duration) {
     coolDown = once("coolDown", coolDown, Limits.pause(duration, "coolDown"));
@@ -516,8 +461,6 @@ public final class CacheBuilder<K, V> {
    * not cached again. It does not apply to {@link Cache#invalidateTag} or {@link Cache#clear}.
    *
    * @param duration 0 to 1 day; 0 by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> holdOff(Duration duration) {
     holdOff = once("holdOff", holdOff, Limits.pause(duration, "holdOff"));
@@ -532,8 +475,6 @@ public final class CacheBuilder<K, V> {
    * never get them.
    *
    * @param duration 0 (keep none) to 1 day; 5 seconds by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> outageTimeToLive(Duration duration) {
     outageTimeToLive =
@@ -558,8 +499,6 @@ public final class CacheBuilder<K, V> {
    * calls that bypass the cache.
    *
    * @param loads 1 or more; no limit by default
-   * @throws IllegalArgumentException if it is less than 1
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxConcurrentLoads(int loads) {
     maxConcurrentLoads =
@@ -575,8 +514,6 @@ public final class CacheBuilder<K, V> {
    * #loadLimit(LoadLimit) load limit} is reached. Further loads are rejected.
    *
    * @param loads 0 (no queue) or more; 1,000 by default
-   * @throws IllegalArgumentException if it is negative
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxQueuedLoads(int loads) {
     maxQueuedLoads =
@@ -602,7 +539,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param limit none by default; within one {@link Paddock}, limits with the same name must be
    *     equal
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> loadLimit(LoadLimit limit) {
     loadLimit = once("loadLimit", loadLimit, requireNonNull(limit, "loadLimit"));
@@ -616,7 +552,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param prefix at most 200 characters; empty by default
    * @throws IllegalArgumentException if it is longer, or has an unpaired surrogate
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> keyPrefix(String prefix) {
     keyPrefix = once("keyPrefix", keyPrefix, checkedPrefix(prefix));
@@ -627,8 +562,6 @@ public final class CacheBuilder<K, V> {
    * Compresses encoded values that are larger than this size, using deflate.
    *
    * @param bytes 0 or more; by default nothing is compressed
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> compressAbove(int bytes) {
     compressAbove = once("compressAbove", compressAbove, checkedBytes(bytes, "compressAbove"));
@@ -641,8 +574,6 @@ public final class CacheBuilder<K, V> {
    * as a miss.
    *
    * @param bytes 0 or more; 16 MiB by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxValueBytes(int bytes) {
     maxValueBytes = once("maxValueBytes", maxValueBytes, checkedBytes(bytes, "maxValueBytes"));
@@ -654,8 +585,6 @@ public final class CacheBuilder<K, V> {
    * Cache#getAll} processes more keys in consecutive chunks.
    *
    * @param keys 1 to 5,000; 500 by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxBulkSize(int keys) {
     if (keys < 1 || keys > 5_000) {
@@ -679,8 +608,6 @@ public final class CacheBuilder<K, V> {
    * combined with {@link #alwaysFresh} or a {@link #tagLag} of zero.
    *
    * @param entries 1 or more
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> nearMaxEntries(long entries) {
     nearMaxEntries =
@@ -692,11 +619,8 @@ public final class CacheBuilder<K, V> {
    * Like {@link #nearMaxEntries}, but limits the total weight of the entries instead of their
    * number. The two cannot be combined.
    *
-   * @param <K1> the key type of the returned builder
    * @param weight 1 or more
    * @param weigher computes the weight of an entry
-   * @throws IllegalArgumentException if the weight is out of range
-   * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> nearMaxWeight(
       long weight, NearWeigher<? super K1, ? super V> weigher) {
@@ -713,8 +637,6 @@ public final class CacheBuilder<K, V> {
    * or {@link #nearMaxWeight}.
    *
    * @param duration 1 ms to 1 day; 5 seconds by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> nearTimeToLive(Duration duration) {
     nearTimeToLive =
@@ -733,8 +655,6 @@ public final class CacheBuilder<K, V> {
    * #nearTimeToLive}.
    *
    * @param lag 0 to 1 hour; 1 second suits most caches
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> tagLag(Duration lag) {
     tagLag = once("tagLag", tagLag, Limits.lag(lag, "tagLag"));
@@ -748,8 +668,6 @@ public final class CacheBuilder<K, V> {
    * the same skew in every process. It requires {@link #tagLag}.
    *
    * @param skew 0 to 1 hour; 100 ms by default
-   * @throws IllegalArgumentException if it is out of range
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> tagSkew(Duration skew) {
     tagSkew = once("tagSkew", tagSkew, Limits.lag(skew, "tagSkew"));
@@ -766,7 +684,6 @@ public final class CacheBuilder<K, V> {
    * ones are left to a later read.
    *
    * @param on false by default: refreshes run in the background
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> refreshOnCaller(boolean on) {
     refreshOnCaller = once("refreshOnCaller", refreshOnCaller, on);
@@ -781,7 +698,6 @@ public final class CacheBuilder<K, V> {
    *
    * @param decorator called on the calling thread at the start of each read that may load; the task
    *     it returns must run the given task on the same thread. None by default
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> taskDecorator(UnaryOperator<Runnable> decorator) {
     taskDecorator = once("taskDecorator", taskDecorator, requireNonNull(decorator, "decorator"));
@@ -796,8 +712,6 @@ public final class CacheBuilder<K, V> {
    * @param on false to give all callers of a load the same object. True is stricter than the
    *     default: a caller runs its own loader if the value can't be copied or its loader skipped
    *     caching
-   * @return this
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> copyValues(boolean on) {
     copyValues = once("copyValues", copyValues, on);
@@ -811,8 +725,6 @@ public final class CacheBuilder<K, V> {
    * subject to {@link #coolDown}; after a second failure each runs its own loader.
    *
    * @param on true by default
-   * @return this
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> shareUncachedResults(boolean on) {
     shareUncachedResults = once("shareUncachedResults", shareUncachedResults, on);
@@ -826,9 +738,6 @@ public final class CacheBuilder<K, V> {
    * value.
    *
    * @param invalidations 1 or more; 10,000 by default
-   * @return this
-   * @throws IllegalArgumentException if it is less than 1
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> maxQueuedInvalidations(int invalidations) {
     maxQueuedInvalidations =
@@ -846,8 +755,6 @@ public final class CacheBuilder<K, V> {
    * queue. An invalidation that {@linkplain #maxQueuedInvalidations is dropped} still throws.
    *
    * @param on false by default
-   * @return this
-   * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> returnWhenQueued(boolean on) {
     returnWhenQueued = once("returnWhenQueued", returnWhenQueued, on);

@@ -79,8 +79,6 @@ public final class Paddock implements AutoCloseable {
    * loaders. After a failed load, a retry within {@link CacheBuilder#coolDown}, 1 second by
    * default, gets the old failure and does not run its loader.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
    * @param name 1 to 100 characters, without {@code :} or control characters, and unique within
    *     this instance. Processes that use the same name and key prefix share the cache.
    * @param codec converts values to and from bytes; see {@link Codecs}, or {@code JacksonCodec} in
@@ -95,7 +93,6 @@ public final class Paddock implements AutoCloseable {
    * Returns a builder for {@linkplain CacheAside cache-aside} on Redis keys that your application
    * already uses. Unlike {@link #cache}, it keeps your keys, bytes and TTLs.
    *
-   * @param <V> the type of the values
    * @param name labels meters and events, and is not part of any key. It follows the rules for the
    *     name of a {@linkplain #cache cache}
    * @param codec must produce the bytes that your other code reads and writes. Its schema version

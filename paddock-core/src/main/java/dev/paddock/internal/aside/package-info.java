@@ -9,6 +9,12 @@
  *
  * <p>{@code AsideRead} reads, or {@code PlainRead} while protection is off, and {@code AsideWrite}
  * writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.
+ *
+ * <p>If Redis fails, {@code get} runs the loader, because there is no error handler to ask, and a
+ * caller cannot share a load from its own catch block. If a value is unreadable, {@code get} throws
+ * and leaves it alone. It may be valid for other code, and replacing it would hide a wrong
+ * serializer or a key collision. After an incompatible class change, calls therefore fail until the
+ * old values expire.
  */
 @NullMarked
 package dev.paddock.internal.aside;

@@ -124,7 +124,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     boolean computedTtl = applySpringSettings(spring, builder);
     PrefixedKeys keys = new PrefixedKeys(spring);
     boolean standardKeys = unlessSet(() -> builder.keyFormat(keys));
-    // Spring's caches can always be cleared.
+    // Spring's Cache.clear must always work, and it needs tags.
     unlessSet(() -> builder.tagLag(TAG_LAG));
     unlessSet(() -> builder.coolDown(Duration.ZERO));
     unlessSet(() -> builder.adaptiveWaiting(true));
@@ -245,13 +245,16 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     return new TreeSet<>(caches.keySet());
   }
 
-  /** Sets an option for which there is no property, or none was given; a customizer's counts. */
+  /**
+   * Applies a default unless a property or customizer has set the option. Returns whether it was
+   * applied.
+   */
   private static boolean unlessSet(Runnable setter) {
     try {
       setter.run();
       return true;
     } catch (IllegalStateException e) {
-      // Set already: options can be set once, and there is no asking.
+      // The builder has no getters, so this exception is the only sign that the option is set.
       return false;
     }
   }
