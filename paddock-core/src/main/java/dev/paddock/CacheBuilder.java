@@ -807,7 +807,7 @@ public final class CacheBuilder<K, V> {
               + floor
               + " is above leaseCap "
               + cap
-              + ": lower the one or raise the other");
+              + ": lower the floor or raise the cap");
     }
     Duration wait = or(maxWait, Duration.ofSeconds(5));
     boolean renewed = or(renewal, Boolean.TRUE);
@@ -927,7 +927,7 @@ public final class CacheBuilder<K, V> {
     }
     if (tagLag != null && tagLag.isZero() && near) {
       throw new IllegalStateException(
-          "tagLag 0 promises that nothing outdated is served, which a near cache can't keep: leave "
+          "tagLag 0 rules out outdated values, which a near cache may serve: leave "
               + nearSize
               + " out, or allow a lag");
     }

@@ -127,7 +127,9 @@ final class BatchedChangeLog {
       lock.unlock();
     }
     if (full) {
-      fail(calls, new StoreException("too many commands wait for the change log", null, false));
+      fail(
+          calls,
+          new StoreException("too many commands are queued for the change log", null, false));
     } else if (idle) {
       sendNext();
     }

@@ -172,7 +172,7 @@ public final class EntryCoder<V> {
       while (!inflater.finished()) {
         int count = inflater.inflate(chunk);
         if (count == 0 && (inflater.needsInput() || inflater.needsDictionary())) {
-          throw new CodecException("a compressed payload is cut short", null);
+          throw new CodecException("a compressed payload is truncated", null);
         }
         // Check the size while inflating, because a small payload can expand to any size.
         if (out.size() + (long) count > config.maxValueBytes()) {

@@ -219,7 +219,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       try {
         Type type = TypeNames.parse(text, loader);
         if (!TypeNames.isClosed(type)) {
-          throw new IllegalArgumentException("it must name a type that says what is stored");
+          throw new IllegalArgumentException("it must name a specific type, not Object");
         }
         types.declare(type, property);
       } catch (IllegalArgumentException e) {
