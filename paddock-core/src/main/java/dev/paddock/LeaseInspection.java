@@ -104,14 +104,14 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
     }
     List<Node> all = new ArrayList<>(nodes);
     all.addAll(other.nodes);
-    return new LeaseInspection(name, together(verdict, other.verdict, holders(all)), all);
+    return new LeaseInspection(name, mergeVerdicts(verdict, other.verdict, countHolders(all)), all);
   }
 
-  private static long holders(List<Node> nodes) {
+  private static long countHolders(List<Node> nodes) {
     return nodes.stream().map(Node::owner).filter(Objects::nonNull).distinct().count();
   }
 
-  private static Verdict together(Verdict one, Verdict other, long holders) {
+  private static Verdict mergeVerdicts(Verdict one, Verdict other, long holders) {
     if (one == Verdict.TWO_HOLDERS || other == Verdict.TWO_HOLDERS) {
       return Verdict.TWO_HOLDERS;
     }

@@ -137,7 +137,7 @@ public final class LeaseLock implements AutoCloseable {
    * @throws IllegalArgumentException if the name or the options are invalid
    */
   public CompletableFuture<Optional<Lease>> tryAcquireAsync(String name, LeaseOptions options) {
-    return connection.ask(name, engine -> engine.tryAcquireAsync(name, options));
+    return connection.withEngine(name, engine -> engine.tryAcquireAsync(name, options));
   }
 
   /**
@@ -219,7 +219,7 @@ public final class LeaseLock implements AutoCloseable {
   public <T> CompletableFuture<LeaseRun<T>> callIfAcquiredAsync(
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
     requireNonNull(work, "work");
-    return connection.ask(
+    return connection.withEngine(
         name, engine -> new LeasedWork(this, engine).runAsync(name, options, work, false));
   }
 
@@ -233,7 +233,7 @@ public final class LeaseLock implements AutoCloseable {
   public <T> CompletableFuture<LeaseRun<T>> callExclusivelyAsync(
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
     requireNonNull(work, "work");
-    return connection.ask(
+    return connection.withEngine(
         name, engine -> new LeasedWork(this, engine).runAsync(name, options, work, true));
   }
 
@@ -246,7 +246,7 @@ public final class LeaseLock implements AutoCloseable {
    * @throws IllegalArgumentException if the name is malformed
    */
   public CompletableFuture<LeaseInspection> inspect(String name) {
-    return connection.ask(name, engine -> engine.inspect(name));
+    return connection.withEngine(name, engine -> engine.inspect(name));
   }
 
   /**
@@ -288,7 +288,7 @@ public final class LeaseLock implements AutoCloseable {
 
     private Builder() {}
 
-    private static <T> T once(String option, @Nullable T before, T value) {
+    private static <T> T setOnce(String option, @Nullable T before, T value) {
       if (before != null) {
         throw new IllegalStateException(option + " was set before; set it once");
       }
@@ -324,7 +324,7 @@ public final class LeaseLock implements AutoCloseable {
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(LeaseStoreFactory factory) {
-      store = once("store", store, requireNonNull(factory, "factory"));
+      store = setOnce("store", store, requireNonNull(factory, "factory"));
       return this;
     }
 
@@ -332,11 +332,11 @@ public final class LeaseLock implements AutoCloseable {
      * Sets the clocks, timers, executor and source of randomness, for example to test in virtual
      * time. The default uses the system clocks, and virtual threads if the JVM has them.
      *
-     * @param surroundings the environment, which is closed with the lock
+     * @param env the environment, which is closed with the lock
      * @throws IllegalStateException if it was set before
      */
-    public Builder environment(Environment surroundings) {
-      environment = once("environment", environment, requireNonNull(surroundings, "surroundings"));
+    public Builder environment(Environment env) {
+      environment = setOnce("environment", environment, requireNonNull(env, "env"));
       return this;
     }
 
@@ -349,7 +349,7 @@ public final class LeaseLock implements AutoCloseable {
      */
     public Builder connectTimeout(Duration duration) {
       connectTimeout =
-          once("connectTimeout", connectTimeout, Limits.span(duration, "connectTimeout"));
+          setOnce("connectTimeout", connectTimeout, Limits.span(duration, "connectTimeout"));
       return this;
     }
 
@@ -362,7 +362,7 @@ public final class LeaseLock implements AutoCloseable {
      */
     public Builder commandTimeout(Duration duration) {
       commandTimeout =
-          once("commandTimeout", commandTimeout, Limits.span(duration, "commandTimeout"));
+          setOnce("commandTimeout", commandTimeout, Limits.span(duration, "commandTimeout"));
       return this;
     }
 
@@ -376,7 +376,7 @@ public final class LeaseLock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder startWithoutStore(boolean enabled) {
-      withoutStore = once("startWithoutStore", withoutStore, enabled);
+      withoutStore = setOnce("startWithoutStore", withoutStore, enabled);
       return this;
     }
 
@@ -394,7 +394,7 @@ public final class LeaseLock implements AutoCloseable {
         throw new IllegalArgumentException(
             "holder must have 1 to 200 characters and no control characters");
       }
-      holder = once("holder", holder, label);
+      holder = setOnce("holder", holder, label);
       return this;
     }
 
@@ -408,7 +408,7 @@ public final class LeaseLock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder tokenEpoch(int epoch) {
-      tokenBase = once("tokenEpoch", tokenBase, tokenFloor(epoch));
+      tokenBase = setOnce("tokenEpoch", tokenBase, tokenFloor(epoch));
       return this;
     }
 
@@ -433,12 +433,12 @@ public final class LeaseLock implements AutoCloseable {
           new StoreOptions(
               connectTimeout == null ? Duration.ofSeconds(10) : connectTimeout,
               commandTimeout == null ? Duration.ofSeconds(1) : commandTimeout);
-      Environment surroundings = environment == null ? SystemEnvironment.create() : environment;
+      Environment env = environment == null ? SystemEnvironment.create() : environment;
       try {
         return new LeaseLock(
             new LeaseConnection(
                 store,
-                surroundings,
+                env,
                 options,
                 List.copyOf(listeners),
                 new LeaseIdentity(
@@ -446,7 +446,7 @@ public final class LeaseLock implements AutoCloseable {
                     tokenBase == null ? 0 : tokenBase),
                 Boolean.TRUE.equals(withoutStore)));
       } catch (RuntimeException e) {
-        surroundings.close();
+        env.close();
         throw e;
       }
     }

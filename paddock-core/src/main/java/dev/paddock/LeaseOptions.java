@@ -39,7 +39,7 @@ public final class LeaseOptions {
   private final Duration leaseTime;
   private final Duration waitTime;
   private final @Nullable Duration holdTimeMax;
-  private final boolean interrupting;
+  private final boolean interruptOnLoss;
   private final @Nullable Consumer<Lease> onLost;
   private final Duration holdAtLeast;
   private final boolean portable;
@@ -48,14 +48,14 @@ public final class LeaseOptions {
       Duration leaseTime,
       Duration waitTime,
       @Nullable Duration holdTimeMax,
-      boolean interrupting,
+      boolean interruptOnLoss,
       @Nullable Consumer<Lease> onLost,
       Duration holdAtLeast,
       boolean portable) {
     this.leaseTime = leaseTime;
     this.waitTime = waitTime;
     this.holdTimeMax = holdTimeMax;
-    this.interrupting = interrupting;
+    this.interruptOnLoss = interruptOnLoss;
     this.onLost = onLost;
     this.holdAtLeast = holdAtLeast;
     this.portable = portable;
@@ -86,7 +86,7 @@ public final class LeaseOptions {
         Limits.span(duration, "leaseTime"),
         waitTime,
         holdTimeMax,
-        interrupting,
+        interruptOnLoss,
         onLost,
         holdAtLeast,
         false);
@@ -105,7 +105,7 @@ public final class LeaseOptions {
         leaseTime,
         Limits.pause(duration, "waitTime"),
         holdTimeMax,
-        interrupting,
+        interruptOnLoss,
         onLost,
         holdAtLeast,
         portable);
@@ -123,7 +123,7 @@ public final class LeaseOptions {
         leaseTime,
         waitTime,
         Limits.span(longest, "renewFor"),
-        interrupting,
+        interruptOnLoss,
         onLost,
         holdAtLeast,
         portable);
@@ -150,7 +150,7 @@ public final class LeaseOptions {
         leaseTime,
         waitTime,
         holdTimeMax,
-        interrupting,
+        interruptOnLoss,
         requireNonNull(callback, "callback"),
         holdAtLeast,
         portable);
@@ -166,10 +166,10 @@ public final class LeaseOptions {
    */
   public LeaseOptions portableLeaseTime(Duration duration) {
     return new LeaseOptions(
-        LeaseTerms.checked(duration, "leaseTime", 1),
+        LeaseTerms.checkDuration(duration, "leaseTime", 1),
         waitTime,
         holdTimeMax,
-        interrupting,
+        interruptOnLoss,
         onLost,
         holdAtLeast,
         true);
@@ -181,7 +181,7 @@ public final class LeaseOptions {
    */
   public LeaseOptions renewUntilReleased() {
     return new LeaseOptions(
-        leaseTime, waitTime, INDEFINITELY, interrupting, onLost, holdAtLeast, portable);
+        leaseTime, waitTime, INDEFINITELY, interruptOnLoss, onLost, holdAtLeast, portable);
   }
 
   /**
@@ -200,9 +200,9 @@ public final class LeaseOptions {
         leaseTime,
         waitTime,
         holdTimeMax,
-        interrupting,
+        interruptOnLoss,
         onLost,
-        LeaseTerms.checked(duration, "holdAtLeast", 0),
+        LeaseTerms.checkDuration(duration, "holdAtLeast", 0),
         portable);
   }
 
@@ -240,7 +240,7 @@ public final class LeaseOptions {
 
   /** Returns whether the work is interrupted when the lease is lost. */
   public boolean isInterruptOnLoss() {
-    return interrupting;
+    return interruptOnLoss;
   }
 
   /** Returns the callback for a lost lease, or null if there is none. */

@@ -44,12 +44,12 @@ final class Acquisition {
   }
 
   /** Replaces the timer that drops this acquisition from memory. */
-  void expireBy(Environment.Timer timer) {
+  void setExpiryTimer(Environment.Timer timer) {
     expiry.getAndSet(timer).cancel();
   }
 
   /** Moves to WRITING, or returns false if the acquisition was abandoned. */
-  boolean write(KeyTtl granted, long seconds) {
+  boolean beginWrite(KeyTtl granted, long seconds) {
     lock.lock();
     try {
       ttl = granted;
@@ -65,7 +65,7 @@ final class Acquisition {
   }
 
   /** Records that the key exists, and returns the reply for the caller. */
-  LeaseReply held(long createRevision, long validMillis) {
+  LeaseReply markHeld(long createRevision, long validMillis) {
     lock.lock();
     try {
       token = createRevision;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * next member, and the first answer wins, so every command must be safe to execute twice.
  */
 final class Commands {
-  private static final int HEDGES = 5;
+  private static final int MAX_HEDGED_ATTEMPTS = 5;
 
   private final Members members;
   private final Environment environment;
@@ -46,8 +46,8 @@ final class Commands {
       String operation,
       String name,
       Function<Client, ? extends CompletionStage<T>> command,
-      Consumer<T> surplus) {
-    Command<T> sent = new Command<>(operation, name, command, surplus);
+      Consumer<T> onExtraReply) {
+    Command<T> sent = new Command<>(operation, name, command, onExtraReply);
     sent.tick(0);
     CompletionStage<T> done = sent.result;
     done.whenComplete((reply, error) -> sent.timer.cancel());
@@ -60,8 +60,8 @@ final class Commands {
     private final String operation;
     private final String name;
     private final Function<Client, ? extends CompletionStage<T>> command;
-    private final Consumer<T> surplus;
-    private final int first = members.preferred();
+    private final Consumer<T> onExtraReply;
+    private final int firstMember = members.preferred();
     private final AtomicInteger attempts = new AtomicInteger();
     private final Set<Integer> tlsFailures = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Throwable lastError;
@@ -70,23 +70,24 @@ final class Commands {
         String operation,
         String name,
         Function<Client, ? extends CompletionStage<T>> command,
-        Consumer<T> surplus) {
+        Consumer<T> onExtraReply) {
       this.operation = operation;
       this.name = name;
       this.command = command;
-      this.surplus = surplus;
+      this.onExtraReply = onExtraReply;
     }
 
     void tick(int count) {
       if (result.isDone()) {
         return;
       }
-      if (count == HEDGES) {
+      if (count == MAX_HEDGED_ATTEMPTS) {
         result.completeExceptionally(Failures.timedOut(operation, name, timeout, lastError));
         return;
       }
       try {
-        timer = environment.schedule(() -> tick(count + 1), timeout.toNanos() / HEDGES);
+        timer =
+            environment.schedule(() -> tick(count + 1), timeout.toNanos() / MAX_HEDGED_ATTEMPTS);
       } catch (RejectedExecutionException e) {
         result.completeExceptionally(Failures.closed(operation, name));
         return;
@@ -95,7 +96,7 @@ final class Commands {
     }
 
     private void attempt(int failoversLeft) {
-      int member = first + attempts.getAndIncrement();
+      int member = firstMember + attempts.getAndIncrement();
       CompletionStage<T> sent;
       try {
         sent = command.apply(members.client(member));
@@ -109,13 +110,13 @@ final class Commands {
               return;
             }
             if (!result.isDone()) {
-              members.failedOver(first, member);
+              members.recordFailover(firstMember, member);
             }
             if (!result.complete(reply)) {
-              surplus.accept(reply);
+              onExtraReply.accept(reply);
             }
           });
-      if (member != first) {
+      if (member != firstMember) {
         members.reconnect();
       }
     }

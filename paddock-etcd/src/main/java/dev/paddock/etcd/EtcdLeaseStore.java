@@ -64,10 +64,10 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
    */
   private static final Duration LEASE_TIME_MIN = Duration.ofSeconds(1);
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
-  private static final int STEPS_MAX = 3;
+  private static final int MAX_ROUND_TRIPS = 3;
 
   private final Members members;
-  private final long patienceMillis;
+  private final long operationTimeoutMillis;
   private final boolean ownClient;
   private final String address;
   private final Environment environment;
@@ -84,7 +84,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       Environment environment,
       StoreOptions options) {
     this.members = new Members(clients, environment);
-    this.patienceMillis = options.commandTimeout().toMillis() * STEPS_MAX;
+    this.operationTimeoutMillis = options.commandTimeout().toMillis() * MAX_ROUND_TRIPS;
     this.ownClient = ownClient;
     this.address = address;
     this.environment = environment;
@@ -120,7 +120,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   @Override
   public Duration patience(Duration commandTimeout) {
-    return commandTimeout.multipliedBy(STEPS_MAX);
+    return commandTimeout.multipliedBy(MAX_ROUND_TRIPS);
   }
 
   /** Returns the shorter of the requested and granted times, less 1% and 2 ms for clock drift. */
@@ -145,18 +145,18 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     new GrantedLease(
                         answer.getID(),
                         answer.getTTL(),
-                        own.write(
+                        own.beginWrite(
                             new KeyTtl(environment, answer.getID(), request.leaseMillis()),
                             answer.getTTL())))
             .thenCompose(
                 lease -> {
                   if (!lease.wanted()) {
-                    revokeSometime(lease.id());
-                    throw Failures.givenUp(request.name());
+                    revokeInBackground(lease.id());
+                    throw Failures.abandoned(request.name());
                   }
                   long waited = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - askedNanos);
                   if (waited > request.validForMillis()) {
-                    giveUp(request.owner(), own, lease.id());
+                    discard(request.owner(), own, lease.id());
                     return CompletableFuture.completedFuture(
                         new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0));
                   }
@@ -168,12 +168,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           if (error == null) {
             return;
           }
-          boolean nothing =
+          boolean notWritten =
               own.stop() == Acquisition.State.GRANTING
                   || !Failures.of("ACQUIRE", request.name(), error).mayHaveHappened();
           // If the key may exist, the engine sends a release, which needs the acquisition.
-          if (nothing) {
-            giveUp(request.owner(), own, own.etcdLease());
+          if (notWritten) {
+            discard(request.owner(), own, own.etcdLease());
           }
         });
     return reply;
@@ -204,39 +204,39 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     .commit())
         .thenCompose(
             answer -> {
-              KeyValue found = only(answer.getGetResponses().get(0));
+              KeyValue found = firstOrNull(answer.getGetResponses().get(0));
               if (found != null && found.getLease() == lease.id()) {
                 acquisitions.put(request.owner(), own);
                 return CompletableFuture.completedFuture(
-                    own.held(found.getCreateRevision(), validMillis));
+                    own.markHeld(found.getCreateRevision(), validMillis));
               }
               if (found != null && owns(request.owner(), found)) {
                 // The request was repeated, so extend the etcd lease of the first request.
-                revokeSometime(lease.id());
+                revokeInBackground(lease.id());
                 long token = found.getCreateRevision();
                 return extend(request.name(), request.owner(), token, request.leaseMillis())
-                    .thenApply(extension -> replayed(token, extension))
+                    .thenApply(extension -> toAcquireReply(token, extension))
                     .toCompletableFuture();
               }
-              giveUp(request.owner(), own, lease.id());
+              discard(request.owner(), own, lease.id());
               return CompletableFuture.completedFuture(
                   new LeaseReply(LeaseReply.Status.HELD, 0, 0));
             });
   }
 
-  private static LeaseReply replayed(long token, LeaseExtension extension) {
+  private static LeaseReply toAcquireReply(long token, LeaseExtension extension) {
     return extension.extended()
         ? new LeaseReply(LeaseReply.Status.GRANTED, token, extension.millis())
         : new LeaseReply(LeaseReply.Status.HELD, 0, 0);
   }
 
-  private static @Nullable KeyValue only(GetResponse response) {
+  private static @Nullable KeyValue firstOrNull(GetResponse response) {
     List<KeyValue> found = response.getKvs();
     return found.isEmpty() ? null : found.get(0);
   }
 
   private static boolean owns(String owner, KeyValue found) {
-    return LeaseRecord.ownerIn(found.getValue()).equals(owner);
+    return LeaseRecord.parseOwner(found.getValue()).equals(owner);
   }
 
   private CompletableFuture<LeaseGrantResponse> grant(String operation, String name, long millis) {
@@ -244,16 +244,16 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         operation,
         name,
         client -> client.getLeaseClient().grant(KeyTtl.seconds(millis)),
-        surplus -> revokeSometime(surplus.getID()));
+        surplus -> revokeInBackground(surplus.getID()));
   }
 
   /** Drops an unreleased lease from memory when it expires. Later calls read its key instead. */
   private void forgetAfter(String owner, Acquisition own, long leaseMillis) {
     try {
-      own.expireBy(
+      own.setExpiryTimer(
           environment.schedule(
               () -> forget(owner, own),
-              TimeUnit.MILLISECONDS.toNanos(leaseMillis + patienceMillis)));
+              TimeUnit.MILLISECONDS.toNanos(leaseMillis + operationTimeoutMillis)));
     } catch (RejectedExecutionException e) {
       forget(owner, own);
     }
@@ -261,18 +261,18 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   private void forget(String owner, @Nullable Acquisition own) {
     if (own != null) {
-      own.expireBy(() -> {});
+      own.setExpiryTimer(() -> {});
       acquisitions.remove(owner, own);
     }
   }
 
-  private void giveUp(String owner, Acquisition own, long etcdLease) {
+  private void discard(String owner, Acquisition own, long etcdLease) {
     forget(owner, own);
-    revokeSometime(etcdLease);
+    revokeInBackground(etcdLease);
   }
 
   /** Revokes an etcd lease that is no longer needed. If that fails, the lease just expires. */
-  private void revokeSometime(long etcdLease) {
+  private void revokeInBackground(long etcdLease) {
     if (etcdLease != 0 && !closed.get()) {
       var unused = revoke(Long.toHexString(etcdLease), etcdLease);
     }
@@ -287,7 +287,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     Acquisition own = acquisitions.get(owner);
     KeyTtl ttl = own == null ? null : own.ttl();
     if (own != null && ttl != null) {
-      forgetAfter(owner, own, ttl.promise(leaseMillis));
+      forgetAfter(owner, own, ttl.recordExtension(leaseMillis));
       long etcdLease = ttl.leaseToKeepAlive(leaseMillis);
       return etcdLease == 0
           ? extendByMove(name, owner, token, leaseMillis, ttl)
@@ -296,8 +296,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return read("EXTEND", name)
         .thenCompose(
             response -> {
-              KeyValue found = only(response);
-              return found != null && isStill(owner, token, found)
+              KeyValue found = firstOrNull(response);
+              return found != null && isSameLease(owner, token, found)
                   ? extend(name, owner, token, leaseMillis, found.getLease())
                   : CompletableFuture.completedFuture(LeaseExtension.LOST);
             });
@@ -308,9 +308,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return read("EXTEND", name)
         .thenCompose(
             response -> {
-              KeyValue found = only(response);
+              KeyValue found = firstOrNull(response);
               KeyTtl.Move move =
-                  found != null && isStill(owner, token, found) ? ttl.beginMove(leaseMillis) : null;
+                  found != null && isSameLease(owner, token, found)
+                      ? ttl.beginMove(leaseMillis)
+                      : null;
               if (found == null || move == null) {
                 forget(owner, acquisitions.get(owner));
                 return CompletableFuture.completedFuture(LeaseExtension.LOST);
@@ -321,7 +323,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                         if (lease.isEmpty()) {
                           return extendByMove(name, owner, token, leaseMillis, ttl);
                         }
-                        ttl.moved(move, lease.get().getID());
+                        ttl.completeMove(move, lease.get().getID());
                         return CompletableFuture.completedFuture(
                             new LeaseExtension(
                                 true, validMillis(leaseMillis, lease.get().getTTL())));
@@ -329,7 +331,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  private static boolean isStill(String owner, long token, KeyValue found) {
+  private static boolean isSameLease(String owner, long token, KeyValue found) {
     return found.getCreateRevision() == token && owns(owner, found);
   }
 
@@ -341,14 +343,14 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private CompletableFuture<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis, long etcdLease) {
     return commands
-        .send("EXTEND", name, client -> keptAlive(client, etcdLease))
+        .send("EXTEND", name, client -> keepAlive(client, etcdLease))
         .thenCompose(
             kept ->
                 read("EXTEND", name)
                     .thenApply(
                         response -> {
-                          KeyValue found = only(response);
-                          if (found == null || !isStill(owner, token, found)) {
+                          KeyValue found = firstOrNull(response);
+                          if (found == null || !isSameLease(owner, token, found)) {
                             forget(owner, acquisitions.get(owner));
                             return LeaseExtension.LOST;
                           }
@@ -364,23 +366,23 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** The reply to a keep-alive. The TTL is 0 if the server does not know the etcd lease. */
-  private record Kept(long ttlSeconds, long term) {
-    static final Kept UNKNOWN_LEASE = new Kept(0, 0);
+  private record KeepAliveReply(long ttlSeconds, long term) {
+    static final KeepAliveReply UNKNOWN_LEASE = new KeepAliveReply(0, 0);
 
-    static Kept of(LeaseKeepAliveResponse answer) {
-      return new Kept(answer.getTTL(), answer.getHeader().getRaftTerm());
+    static KeepAliveReply of(LeaseKeepAliveResponse answer) {
+      return new KeepAliveReply(answer.getTTL(), answer.getHeader().getRaftTerm());
     }
   }
 
-  private static CompletionStage<Kept> keptAlive(Client client, long etcdLease) {
-    CompletableFuture<Kept> result = new CompletableFuture<>();
+  private static CompletionStage<KeepAliveReply> keepAlive(Client client, long etcdLease) {
+    CompletableFuture<KeepAliveReply> result = new CompletableFuture<>();
     CompletionStage<LeaseKeepAliveResponse> sent = client.getLeaseClient().keepAliveOnce(etcdLease);
     sent.whenComplete(
         (answer, error) -> {
           if (error == null) {
-            result.complete(Kept.of(answer));
+            result.complete(KeepAliveReply.of(answer));
           } else if (Failures.isNotFound(error)) {
-            result.complete(Kept.UNKNOWN_LEASE);
+            result.complete(KeepAliveReply.UNKNOWN_LEASE);
           } else {
             result.completeExceptionally(error);
           }
@@ -395,7 +397,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     }
     Acquisition own = acquisitions.get(owner);
     if (own == null) {
-      return releaseFound(name, owner);
+      return releaseUntracked(name, owner);
     }
     Acquisition.State before = own.stop();
     if (before == Acquisition.State.GRANTING || before == Acquisition.State.STOPPED) {
@@ -407,7 +409,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         .thenCompose(
             deleted -> {
               if (before == Acquisition.State.HELD) {
-                giveUp(owner, own, own.etcdLease());
+                discard(owner, own, own.etcdLease());
                 return CompletableFuture.completedFuture(deleted);
               }
               // The put may still be on its way.
@@ -421,18 +423,18 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** Releases a lease that is not in memory, by reading its etcd lease from the key. */
-  private CompletionStage<Boolean> releaseFound(String name, String owner) {
+  private CompletionStage<Boolean> releaseUntracked(String name, String owner) {
     return read("RELEASE", name)
         .thenCompose(
             response -> {
-              KeyValue found = only(response);
+              KeyValue found = firstOrNull(response);
               if (found == null || !owns(owner, found)) {
                 return CompletableFuture.completedFuture(false);
               }
               return delete(name, found.getValue())
                   .thenApply(
                       deleted -> {
-                        revokeSometime(found.getLease());
+                        revokeInBackground(found.getLease());
                         return deleted;
                       });
             });
@@ -473,7 +475,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return read("RELEASE", name)
         .thenCompose(
             response -> {
-              KeyValue found = only(response);
+              KeyValue found = firstOrNull(response);
               return found == null || !owns(owner, found)
                   ? CompletableFuture.completedFuture(false)
                   : move("RELEASE", name, found, millis)
@@ -511,9 +513,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   .thenApply(
                       answer -> {
                         // The comparison also fails if another copy of this command came first.
-                        KeyValue now = only(answer.getGetResponses().get(0));
+                        KeyValue now = firstOrNull(answer.getGetResponses().get(0));
                         boolean moved = now != null && now.getLease() == lease.getID();
-                        revokeSometime(moved ? found.getLease() : lease.getID());
+                        revokeInBackground(moved ? found.getLease() : lease.getID());
                         return moved ? Optional.of(lease) : Optional.empty();
                       });
             });
@@ -540,13 +542,13 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   @Override
   public HintSubscription subscribe(String name, Runnable onHint) {
-    return watches.forRelease(name, onHint);
+    return watches.watchForRelease(name, onHint);
   }
 
   @Override
   public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
     Acquisition own = acquisitions.get(owner);
-    return watches.forLoss(
+    return watches.watchForLoss(
         name,
         own == null ? 0 : own.token() + 1,
         signal -> {
@@ -565,12 +567,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return read("INSPECT", name)
         .thenCompose(
             response -> {
-              KeyValue found = only(response);
+              KeyValue found = firstOrNull(response);
               if (found == null) {
                 return CompletableFuture.completedFuture(
                     inspection(name, LeaseInspection.Verdict.FREE, null, 0, Duration.ZERO, null));
               }
-              String owner = LeaseRecord.ownerIn(found.getValue());
+              String owner = LeaseRecord.parseOwner(found.getValue());
               return commands
                   .send(
                       "INSPECT",
@@ -586,7 +588,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                               found.getCreateRevision(),
                               // The TTL is negative between expiry and deletion.
                               Duration.ofSeconds(Math.max(0, left.getTTL())),
-                              LeaseRecord.holderIn(found.getValue())));
+                              LeaseRecord.parseHolder(found.getValue())));
             });
   }
 

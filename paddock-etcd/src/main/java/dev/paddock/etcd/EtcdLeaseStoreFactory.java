@@ -32,26 +32,26 @@ import org.jspecify.annotations.Nullable;
 /** Connects to etcd, checks that a majority responds, and creates the store. */
 final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
   /** The keep-alive interval. By default, etcd allows at most one ping every five seconds. */
-  private static final Duration PING = Duration.ofSeconds(6);
+  private static final Duration PING_INTERVAL = Duration.ofSeconds(6);
 
   private final @Nullable Client applicationClient;
   private final EtcdUris.@Nullable Parsed uri;
-  private final UnaryOperator<ClientBuilder> customizing;
+  private final UnaryOperator<ClientBuilder> customizer;
 
   EtcdLeaseStoreFactory(
       @Nullable Client applicationClient,
       EtcdUris.@Nullable Parsed uri,
-      UnaryOperator<ClientBuilder> customizing) {
+      UnaryOperator<ClientBuilder> customizer) {
     this.applicationClient = applicationClient;
     this.uri = uri;
-    this.customizing = customizing;
+    this.customizer = customizer;
   }
 
   @Override
   public LeaseStore open(Environment environment, StoreOptions options) {
     List<Client> clients =
         applicationClient == null
-            ? ownClients(requireNonNull(uri, "uri"), options)
+            ? createClients(requireNonNull(uri, "uri"), options)
             : List.of(applicationClient);
     EtcdLeaseStore store =
         new EtcdLeaseStore(
@@ -98,7 +98,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
         false);
   }
 
-  private List<Client> ownClients(EtcdUris.Parsed target, StoreOptions options) {
+  private List<Client> createClients(EtcdUris.Parsed target, StoreOptions options) {
     ClientBuilder builder =
         Client.builder()
             .endpoints(target.endpoints().toArray(new URI[0]))
@@ -109,7 +109,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
             .authHeader("hasleader", "true")
             .retryDelay(10)
             .retryMaxDelay(50)
-            .keepaliveTime(PING)
+            .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(options.commandTimeout())
             // etcd closes connections that ping it while no call is in progress.
             .keepaliveWithoutCalls(false);
@@ -123,7 +123,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
         builder.sslContext(context -> {});
       }
       String allMembers = builder.target();
-      ClientBuilder customized = customizing.apply(builder);
+      ClientBuilder customized = customizer.apply(builder);
       return allMembers.equals(customized.target())
           ? target.endpoints().stream()
               .map(member -> build(customized.copy().endpoints(member), options))

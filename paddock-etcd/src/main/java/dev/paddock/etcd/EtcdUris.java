@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * password can make part of the password look like a host.
  */
 final class EtcdUris {
-  private static final String ADVICE =
+  private static final String SYNTAX_HELP =
       "; write etcd://user:password@host1:2379,host2:2379 (etcds:// for TLS) and percent-encode"
           + " special characters of user and password";
-  private static final int PORT = 2379;
+  private static final int DEFAULT_PORT = 2379;
 
   /** Matches a host name, IPv4 address or bracketed IPv6 address, with an optional port. */
   private static final Pattern ENDPOINT =
@@ -69,8 +69,8 @@ final class EtcdUris {
       if (separator <= 0 || separator > at) {
         throw malformed("the part before the '@' is not user:password");
       }
-      user = decoded(rest.substring(0, separator));
-      password = decoded(rest.substring(separator + 1, at));
+      user = percentDecode(rest.substring(0, separator));
+      password = percentDecode(rest.substring(separator + 1, at));
       rest = rest.substring(at + 1);
     }
     List<URI> endpoints = new ArrayList<>();
@@ -80,7 +80,7 @@ final class EtcdUris {
         throw malformed("a host, or its port, is missing or malformed");
       }
       String digits = matcher.group(2);
-      int port = digits == null ? PORT : Integer.parseInt(digits);
+      int port = digits == null ? DEFAULT_PORT : Integer.parseInt(digits);
       if (port < 1 || port > 65_535) {
         throw malformed("a port is not between 1 and 65535");
       }
@@ -93,7 +93,7 @@ final class EtcdUris {
     return new Parsed(tls, List.copyOf(endpoints), user, password);
   }
 
-  private static String decoded(String text) {
+  private static String percentDecode(String text) {
     try {
       // URLDecoder would turn a plus sign into a space.
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -104,6 +104,6 @@ final class EtcdUris {
   }
 
   private static IllegalArgumentException malformed(String what) {
-    return new IllegalArgumentException("malformed etcd URI: " + what + ADVICE);
+    return new IllegalArgumentException("malformed etcd URI: " + what + SYNTAX_HELP);
   }
 }

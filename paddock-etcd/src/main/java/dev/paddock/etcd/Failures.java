@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Converts errors to {@link StoreException}s, which say whether the command may have run. */
 final class Failures {
   /** The status codes that mean that the server rejected a request without executing it. */
-  private static final Set<String> REFUSED =
+  private static final Set<String> REJECTION_CODES =
       Set.of(
           "INVALID_ARGUMENT",
           "NOT_FOUND",
@@ -94,7 +94,7 @@ final class Failures {
     return new StoreException(
         operation + " of the lease " + name + ": etcd answered " + message(cause),
         cause,
-        !REFUSED.contains(code(cause)));
+        !REJECTION_CODES.contains(code(cause)));
   }
 
   static StoreException closed(String operation, String name) {
@@ -102,7 +102,7 @@ final class Failures {
         operation + " of the lease " + name + ": the store is closed", null, false);
   }
 
-  static StoreException givenUp(String name) {
+  static StoreException abandoned(String name) {
     return new StoreException("ACQUIRE of the lease " + name + " was abandoned", null, false);
   }
 

@@ -27,17 +27,17 @@ final class KeyTtl {
   private final Environment environment;
   private final ReentrantLock lock = new ReentrantLock();
   private long etcdLease;
-  private long askedSeconds;
-  private long promisedNanos;
+  private long requestedSeconds;
+  private long minExpiryNanos;
   private long moves;
-  private long settledMove;
+  private long lastCompletedMove;
   private boolean finished;
 
   KeyTtl(Environment environment, long etcdLease, long leaseMillis) {
     this.environment = environment;
     this.etcdLease = etcdLease;
-    this.askedSeconds = seconds(leaseMillis);
-    this.promisedNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
+    this.requestedSeconds = seconds(leaseMillis);
+    this.minExpiryNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
   }
 
   static long seconds(long millis) {
@@ -55,12 +55,12 @@ final class KeyTtl {
   }
 
   /** Records an extension, and returns how long the key must live from now. */
-  long promise(long leaseMillis) {
+  long recordExtension(long leaseMillis) {
     lock.lock();
     try {
       long now = environment.nanoTime();
-      long nanos = Math.max(promisedNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
-      promisedNanos = now + nanos;
+      long nanos = Math.max(minExpiryNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
+      minExpiryNanos = now + nanos;
       return (nanos + 999_999) / 1_000_000;
     } finally {
       lock.unlock();
@@ -71,7 +71,7 @@ final class KeyTtl {
   long leaseToKeepAlive(long leaseMillis) {
     lock.lock();
     try {
-      return settledMove == moves && seconds(leaseMillis) == askedSeconds ? etcdLease : 0;
+      return lastCompletedMove == moves && seconds(leaseMillis) == requestedSeconds ? etcdLease : 0;
     } finally {
       lock.unlock();
     }
@@ -81,19 +81,19 @@ final class KeyTtl {
   @Nullable Move beginMove(long leaseMillis) {
     lock.lock();
     try {
-      return finished ? null : new Move(++moves, promise(leaseMillis));
+      return finished ? null : new Move(++moves, recordExtension(leaseMillis));
     } finally {
       lock.unlock();
     }
   }
 
-  void moved(Move move, long newLease) {
+  void completeMove(Move move, long newLease) {
     lock.lock();
     try {
       if (move.number() == moves) {
-        settledMove = moves;
+        lastCompletedMove = moves;
         etcdLease = newLease;
-        askedSeconds = seconds(move.millis());
+        requestedSeconds = seconds(move.millis());
       }
     } finally {
       lock.unlock();

@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
  * <p>jetcd calls listeners under its own lock, so everything is handed to the executor.
  */
 final class KeyWatch {
-  private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Receives a watch's events on the executor. Its methods must not block or throw. */
   interface Listener {
     /** Called when the watch is active. If it was recreated, events may have been missed. */
-    void onReady(boolean again);
+    void onReady(boolean recreated);
 
     /** Called when the key is deleted or its etcd lease expires. */
-    void onGone();
+    void onDeleted();
 
     /** Called when the watch stream fails or is rejected. */
     void onBroken();
@@ -42,11 +42,11 @@ final class KeyWatch {
   private final Environment environment;
   private final ByteSequence key;
   private final Listener listener;
-  private final AtomicBoolean stoodBefore = new AtomicBoolean();
+  private final AtomicBoolean wasActive = new AtomicBoolean();
   private final ReentrantLock lock = new ReentrantLock();
   private boolean closed;
   private Watch.@Nullable Watcher watcher;
-  private Environment.@Nullable Timer again;
+  private Environment.@Nullable Timer restartTimer;
 
   KeyWatch(Supplier<Watch> client, Environment environment, ByteSequence key, Listener listener) {
     this.client = client;
@@ -57,10 +57,10 @@ final class KeyWatch {
 
   /** Starts watching from the given revision, or from now if it is 0. */
   void start(long revision) {
-    Incarnation incarnation = new Incarnation();
-    Watch.Watcher made;
+    StreamListener streamListener = new StreamListener();
+    Watch.Watcher created;
     try {
-      made =
+      created =
           client
               .get()
               .watch(
@@ -71,22 +71,22 @@ final class KeyWatch {
                       .withCreateNotify(true)
                       .withRequireLeader(true)
                       .build(),
-                  incarnation);
+                  streamListener);
     } catch (RuntimeException e) {
-      incarnation.onError(e);
+      streamListener.onError(e);
 
       return;
     }
     lock.lock();
     try {
       if (!closed) {
-        watcher = made;
+        watcher = created;
         return;
       }
     } finally {
       lock.unlock();
     }
-    made.close();
+    created.close();
   }
 
   /** Closes the watch. A notification in progress may still be delivered. Idempotent. */
@@ -97,9 +97,9 @@ final class KeyWatch {
       closed = true;
       open = watcher;
       watcher = null;
-      if (again != null) {
-        again.cancel();
-        again = null;
+      if (restartTimer != null) {
+        restartTimer.cancel();
+        restartTimer = null;
       }
     } finally {
       lock.unlock();
@@ -118,14 +118,14 @@ final class KeyWatch {
     }
   }
 
-  private void tell(Runnable what) {
+  private void dispatch(Runnable task) {
     try {
       environment
           .executor()
           .execute(
               () -> {
                 if (!isClosed()) {
-                  what.run();
+                  task.run();
                 }
               });
     } catch (RejectedExecutionException e) {
@@ -134,7 +134,7 @@ final class KeyWatch {
     }
   }
 
-  private void startAgain() {
+  private void scheduleRestart() {
     Watch.Watcher old;
     lock.lock();
     try {
@@ -143,7 +143,7 @@ final class KeyWatch {
       }
       old = watcher;
       watcher = null;
-      again = environment.schedule(() -> start(0), AGAIN_NANOS);
+      restartTimer = environment.schedule(() -> start(0), RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
       return;
     } finally {
@@ -155,32 +155,32 @@ final class KeyWatch {
   }
 
   /** Listens to one jetcd watch, and starts a replacement when that watch ends. */
-  private final class Incarnation implements Watch.Listener {
-    private final AtomicBoolean over = new AtomicBoolean();
+  private final class StreamListener implements Watch.Listener {
+    private final AtomicBoolean ended = new AtomicBoolean();
 
     @Override
     public void onNext(WatchResponse response) {
       if (response.isCreatedNotify()) {
-        boolean again = stoodBefore.getAndSet(true);
-        tell(() -> listener.onReady(again));
+        boolean recreated = wasActive.getAndSet(true);
+        dispatch(() -> listener.onReady(recreated));
       }
       for (WatchEvent event : response.getEvents()) {
         if (event.getEventType() == WatchEvent.EventType.DELETE) {
-          tell(listener::onGone);
+          dispatch(listener::onDeleted);
         }
       }
     }
 
     @Override
     public void onError(Throwable error) {
-      tell(listener::onBroken);
+      dispatch(listener::onBroken);
       onCompleted();
     }
 
     @Override
     public void onCompleted() {
-      if (over.compareAndSet(false, true)) {
-        tell(KeyWatch.this::startAgain);
+      if (ended.compareAndSet(false, true)) {
+        dispatch(KeyWatch.this::scheduleRestart);
       }
     }
   }

@@ -23,13 +23,13 @@ record LeaseRecord(String owner, long ttlSeconds, String holder) {
   }
 
   /** Returns the owner, which is the text before the first space, or else the whole value. */
-  static String ownerIn(ByteSequence value) {
+  static String parseOwner(ByteSequence value) {
     String text = value.toString(UTF_8);
     int end = text.indexOf(' ');
     return end < 0 ? text : text.substring(0, end);
   }
 
-  static @Nullable String holderIn(ByteSequence value) {
+  static @Nullable String parseHolder(ByteSequence value) {
     String[] parts = value.toString(UTF_8).split(" ", 3);
     return parts.length == 3 ? parts[2] : null;
   }

@@ -46,7 +46,7 @@ final class Members {
   }
 
   /** Records that a command first sent to one member was answered by another. */
-  void failedOver(int from, int to) {
+  void recordFailover(int from, int to) {
     if (from != to % size() && preferred.compareAndSet(from, to % size())) {
       LOGGER.log(
           System.Logger.Level.INFO,

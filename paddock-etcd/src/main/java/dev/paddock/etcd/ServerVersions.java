@@ -58,7 +58,7 @@ final class ServerVersions {
   }
 
   private CompletableFuture<Boolean> check(int member) {
-    Answer answer = new Answer();
+    StatusObserver observer = new StatusObserver();
     try {
       // jetcd's own status call needs an address, which an application's client does not reveal.
       ClientCalls.asyncUnaryCall(
@@ -68,14 +68,14 @@ final class ServerVersions {
                   MaintenanceGrpc.getStatusMethod(),
                   CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
           StatusRequest.getDefaultInstance(),
-          answer);
+          observer);
     } catch (ReflectiveOperationException | RuntimeException e) {
-      answer.onError(e);
+      observer.onError(e);
     }
-    return answer.done;
+    return observer.done;
   }
 
-  private final class Answer implements StreamObserver<StatusResponse> {
+  private final class StatusObserver implements StreamObserver<StatusResponse> {
     final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
     @Override

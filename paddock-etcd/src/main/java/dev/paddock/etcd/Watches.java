@@ -29,7 +29,7 @@ final class Watches {
   }
 
   /** Notifies a waiter when the lock's key is deleted, or when a delete may have been missed. */
-  HintSubscription forRelease(String name, Runnable onHint) {
+  HintSubscription watchForRelease(String name, Runnable onHint) {
     if (closed) {
       return NoHints.INSTANCE;
     }
@@ -40,15 +40,15 @@ final class Watches {
             0,
             new KeyWatch.Listener() {
               @Override
-              public void onReady(boolean again) {
+              public void onReady(boolean recreated) {
                 ready.complete(true);
-                if (again) {
+                if (recreated) {
                   onHint.run();
                 }
               }
 
               @Override
-              public void onGone() {
+              public void onDeleted() {
                 onHint.run();
               }
 
@@ -57,11 +57,11 @@ final class Watches {
                 ready.complete(false);
               }
             });
-    return new Hints(ready, end);
+    return new ReleaseSubscription(ready, end);
   }
 
   /** A waiter's subscription, which is ready once etcd has confirmed the watch. */
-  private record Hints(CompletableFuture<Boolean> confirmed, Runnable end)
+  private record ReleaseSubscription(CompletableFuture<Boolean> confirmed, Runnable end)
       implements HintSubscription {
     @Override
     public CompletionStage<Boolean> ready() {
@@ -80,7 +80,7 @@ final class Watches {
    *
    * @param revision the first revision after the grant, or 0 if that is unknown
    */
-  Runnable forLoss(String name, long revision, Consumer<Signal> onSignal) {
+  Runnable watchForLoss(String name, long revision, Consumer<Signal> onSignal) {
     if (closed) {
       return () -> {};
     }
@@ -89,14 +89,14 @@ final class Watches {
         revision,
         new KeyWatch.Listener() {
           @Override
-          public void onReady(boolean again) {
-            if (again || revision == 0) {
+          public void onReady(boolean recreated) {
+            if (recreated || revision == 0) {
               onSignal.accept(Signal.SUSPECT);
             }
           }
 
           @Override
-          public void onGone() {
+          public void onDeleted() {
             onSignal.accept(Signal.LOST);
           }
 

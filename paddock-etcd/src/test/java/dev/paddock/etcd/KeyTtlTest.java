@@ -32,7 +32,7 @@ final class KeyTtlTest {
     time.advance(Duration.ofSeconds(11));
     assertThat(move(2_000).millis()).isEqualTo(2_000);
 
-    ttl.promise(12_000);
+    ttl.recordExtension(12_000);
     time.advance(Duration.ofSeconds(1));
     assertThat(move(2_000).millis()).isEqualTo(11_000);
   }
@@ -43,9 +43,9 @@ final class KeyTtlTest {
     assertThat(ttl.leaseToKeepAlive(12_000)).isZero();
     KeyTtl.Move second = move(12_000);
 
-    ttl.moved(first, 8);
+    ttl.completeMove(first, 8);
     assertThat(ttl.leaseToKeepAlive(12_000)).isZero();
-    ttl.moved(second, 9);
+    ttl.completeMove(second, 9);
     assertThat(ttl.leaseToKeepAlive(12_000)).isEqualTo(9);
   }
 

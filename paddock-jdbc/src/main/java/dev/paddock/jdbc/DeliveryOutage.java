@@ -31,7 +31,7 @@ final class DeliveryOutage {
     this.env = env;
   }
 
-  boolean isOn() {
+  boolean isActive() {
     return ping != null;
   }
 

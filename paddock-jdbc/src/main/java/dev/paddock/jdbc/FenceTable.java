@@ -42,9 +42,9 @@ public final class FenceTable {
   /** The default table name. */
   public static final String NAME = "paddock_fence";
 
-  private static final int LONGEST_NAME = 200;
+  private static final int MAX_NAME_LENGTH = 200;
   private static final String RESOURCE_TYPE =
-      "VARCHAR(" + LONGEST_NAME + ") " + MySqlDialect.EXACT_COLLATION + " NOT NULL";
+      "VARCHAR(" + MAX_NAME_LENGTH + ") " + MySqlDialect.EXACT_COLLATION + " NOT NULL";
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private final String table;
@@ -127,10 +127,10 @@ public final class FenceTable {
   public FenceOutcome pass(Connection connection, String resource, long token, String uniqueId)
       throws SQLException {
     int length = requireNonNull(resource, "resource").codePointCount(0, resource.length());
-    if (length > LONGEST_NAME) {
+    if (length > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
           "the name of a fenced resource may have up to %s characters, but has %s: %s"
-              .formatted(LONGEST_NAME, length, resource));
+              .formatted(MAX_NAME_LENGTH, length, resource));
     }
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(

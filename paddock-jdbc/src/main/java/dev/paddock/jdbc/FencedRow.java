@@ -51,12 +51,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FencedRow {
   /** Allows only plain identifiers, because names are concatenated into SQL. */
-  private static final Pattern NAME =
+  private static final Pattern IDENTIFIER =
       Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(?:\\.[A-Za-z_][A-Za-z0-9_$]*)*");
 
   private static final String INTEGRITY_VIOLATION = "23";
   private static final String NULL_VIOLATION = "23502";
-  private static final int ATTEMPTS = 5;
+  private static final int MAX_ATTEMPTS = 5;
 
   private final String table;
   private final List<String> keys;
@@ -83,11 +83,11 @@ public final class FencedRow {
    *     _} and {@code $}
    */
   public static Builder in(String table) {
-    return new Builder(checked(table, "table"));
+    return new Builder(checkIdentifier(table, "table"));
   }
 
-  private static String checked(String name, String what) {
-    if (!NAME.matcher(requireNonNull(name, what)).matches()) {
+  private static String checkIdentifier(String name, String what) {
+    if (!IDENTIFIER.matcher(requireNonNull(name, what)).matches()) {
       throw new IllegalArgumentException(
           "the name of a "
               + what
@@ -117,7 +117,7 @@ public final class FencedRow {
      */
     public Builder key(String... columns) {
       for (String column : columns) {
-        keys.add(checked(column, "column"));
+        keys.add(checkIdentifier(column, "column"));
       }
       return this;
     }
@@ -129,7 +129,7 @@ public final class FencedRow {
      */
     public Builder values(String... columns) {
       for (String column : columns) {
-        values.add(checked(column, "column"));
+        values.add(checkIdentifier(column, "column"));
       }
       return this;
     }
@@ -142,8 +142,8 @@ public final class FencedRow {
      * @throws IllegalArgumentException if a name is not a plain SQL identifier
      */
     public Builder fence(String token, String uniqueId) {
-      fence = checked(token, "column");
-      owner = checked(uniqueId, "column");
+      fence = checkIdentifier(token, "column");
+      owner = checkIdentifier(uniqueId, "column");
       return this;
     }
 
@@ -256,8 +256,8 @@ public final class FencedRow {
     if (token < 1) {
       throw new IllegalArgumentException("a fencing token is at least 1, is " + token);
     }
-    same("key", keys, key);
-    same("value", values, columns);
+    checkColumnCount("key", keys, key);
+    checkColumnCount("value", values, columns);
     for (int i = 0; i < keys.size(); i++) {
       if (key.get(i) == null) {
         throw new IllegalArgumentException(
@@ -273,7 +273,7 @@ public final class FencedRow {
     }
     boolean wasOurs = false;
     SQLException violation = null;
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       if (update(connection, token, uniqueId, key, columns)) {
         return new FenceOutcome.Accepted(token);
       }
@@ -281,7 +281,7 @@ public final class FencedRow {
       // holds. Later attempts use a locking read, which sees the current row.
       Fence fence = fence(connection, key, attempt > 0);
       if (fence != null) {
-        if (fence.refuses(token, uniqueId)) {
+        if (fence.rejects(token, uniqueId)) {
           return new FenceOutcome.Rejected(token, fence.token());
         }
         if (mysql && wasOurs) {
@@ -330,7 +330,7 @@ public final class FencedRow {
     if (fence == null || fence.token() < token) {
       return null;
     }
-    return fence.refuses(token, uniqueId)
+    return fence.rejects(token, uniqueId)
         ? new FenceOutcome.Rejected(token, fence.token())
         : new FenceOutcome.Accepted(token);
   }
@@ -348,7 +348,7 @@ public final class FencedRow {
     }
   }
 
-  private void same(String what, List<String> names, List<?> given) {
+  private void checkColumnCount(String what, List<String> names, List<?> given) {
     if (names.size() != given.size()) {
       throw new IllegalArgumentException(
           table
@@ -385,7 +385,7 @@ public final class FencedRow {
 
   /** The fence columns of a row. The token is 0 if the row has never been fenced. */
   private record Fence(long token, @Nullable String uniqueId) {
-    boolean refuses(long other, String otherId) {
+    boolean rejects(long other, String otherId) {
       return other < token || (other == token && !otherId.equals(uniqueId));
     }
   }
@@ -448,10 +448,10 @@ public final class FencedRow {
   }
 
   /** Reads the row's fence, or returns null if the row does not exist. */
-  private @Nullable Fence fence(Connection connection, List<?> key, boolean now)
+  private @Nullable Fence fence(Connection connection, List<?> key, boolean forUpdate)
       throws SQLException {
     try (PreparedStatement select =
-        connection.prepareStatement(now ? sql.select() + " FOR UPDATE" : sql.select())) {
+        connection.prepareStatement(forUpdate ? sql.select() + " FOR UPDATE" : sql.select())) {
       bind(select, 1, key);
       try (ResultSet row = select.executeQuery()) {
         Fence found = null;

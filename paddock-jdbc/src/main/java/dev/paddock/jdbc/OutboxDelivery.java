@@ -64,13 +64,14 @@ final class OutboxDelivery {
   }
 
   /** Prepares a row for delivery by its own writer, which may keep the values that it has put. */
-  OutboxRow ofWriter(OutboxRow row) {
-    byte[] instead = null;
+  OutboxRow forWriter(OutboxRow row) {
+    byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {
       OutboxMessage message = OutboxMessage.decode(row);
-      instead = route.insteadOf(message.invalidation(), message.custom());
+      replacement = route.insteadOf(message.invalidation(), message.custom());
     }
-    return new OutboxRow(row.id(), row.cache(), row.payload(), row.state(), row.dueAt(), instead);
+    return new OutboxRow(
+        row.id(), row.cache(), row.payload(), row.state(), row.dueAt(), replacement);
   }
 
   /**
@@ -97,7 +98,8 @@ final class OutboxDelivery {
           sent.computeIfAbsent(
                   ByteBuffer.wrap(row.payload()),
                   unused ->
-                      decode(row).thenCompose(message -> send(message, row.instead(), via, writer)))
+                      decode(row)
+                          .thenCompose(message -> send(message, row.replacement(), via, writer)))
               .whenComplete(
                   (generation, error) -> {
                     if (error == null) {
@@ -149,13 +151,13 @@ final class OutboxDelivery {
 
   /** Reads the server's generation. Unless {@code fresh} is set, a recent reading may be reused. */
   private CompletionStage<Generation> generation(
-      OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean present) {
+      OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean fresh) {
     DeliveryRoute route = via instanceof DeliveryRoute own ? own : null;
     Invalidator redis = route == null ? invalidator : route.invalidator();
     byte[] custom = message.custom();
     boolean allShards = custom != null && (route == null || route.spansShards(custom));
     CompletionStage<Generation> read =
-        present || allShards
+        fresh || allShards
             ? redis.generation(message.invalidation(), allShards)
             : redis.recentGeneration(message.invalidation());
     return route == null ? read : route.generation(read);
@@ -166,7 +168,7 @@ final class OutboxDelivery {
    */
   private CompletionStage<Generation> send(
       OutboxMessage message,
-      byte @Nullable [] instead,
+      byte @Nullable [] replacement,
       Outbox.@Nullable CustomHandler via,
       long writer) {
     Invalidation invalidation = message.invalidation();
@@ -177,7 +179,7 @@ final class OutboxDelivery {
             ? generation.thenCompose(
                 read -> route.announce(invalidation, custom, writer).thenApply(done -> read))
             : generation;
-    byte[] argument = instead != null ? instead : custom;
+    byte[] argument = replacement != null ? replacement : custom;
     if (argument != null) {
       return ready.thenCompose(
           read -> handle(via, invalidation.cache(), argument).thenApply(done -> read));

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 final class OutboxHeads {
   private static final long LOOK_BACK_MILLIS = 10_000;
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
-  private static final long PAUSE_PER_COST = 2_000;
+  private static final long PAUSE_TO_SWEEP_RATIO = 2_000;
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int MAX_EMPTY_STATES = 32;
 
@@ -35,61 +35,62 @@ final class OutboxHeads {
   private final Environment env;
 
   /** For each known state, the due time at which its search starts. */
-  private final Map<Long, Long> starts = new ConcurrentSkipListMap<>();
+  private final Map<Long, Long> searchStarts = new ConcurrentSkipListMap<>();
 
   // These fields need no lock, because each poll happens-before the next.
-  private long sweptNanos;
-  private long costNanos;
+  private long lastSweepNanos;
+  private long lastSweepCostNanos;
   private long pauseNanos;
 
   OutboxHeads(OutboxStore store, Environment env) {
     this.store = store;
     this.env = env;
-    this.sweptNanos = env.nanoTime();
+    this.lastSweepNanos = env.nanoTime();
   }
 
   /** Returns the heads, ordered by state. {@code roundTripNanos} is the time of a trivial query. */
   List<OutboxRow> read(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
-        env.nanoTime() - sweptNanos >= pauseNanos ? sweep(roundTripNanos) : search(recent);
-    if (starts.size() > heads.size() + MAX_EMPTY_STATES) {
-      starts.clear();
+        env.nanoTime() - lastSweepNanos >= pauseNanos ? sweep(roundTripNanos) : search(recent);
+    if (searchStarts.size() > heads.size() + MAX_EMPTY_STATES) {
+      searchStarts.clear();
     }
-    starts.replaceAll((state, start) -> recent);
-    starts.put(OutboxRow.NEW, recent);
-    starts.put(OutboxRow.CLAIMED, recent);
-    heads.forEach(head -> starts.put(head.state(), Math.min(head.dueAt(), recent)));
+    searchStarts.replaceAll((state, start) -> recent);
+    searchStarts.put(OutboxRow.NEW, recent);
+    searchStarts.put(OutboxRow.CLAIMED, recent);
+    heads.forEach(head -> searchStarts.put(head.state(), Math.min(head.dueAt(), recent)));
     return heads;
   }
 
   /** Notes that this relay has moved rows to a state. */
   void expect(long state, long nowMillis) {
-    starts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
+    searchStarts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
   /** Returns a lower bound for the due times of the known backlog. */
   long backlogStart() {
     return Math.min(
-        starts.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
-        starts.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
+        searchStarts.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
+        searchStarts.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
   }
 
   private List<OutboxRow> sweep(long roundTripNanos) throws SQLException {
     long began = env.nanoTime();
     List<OutboxRow> heads = store.heads();
-    sweptNanos = env.nanoTime();
-    long cost = sweptNanos - began - (heads.size() + 1) * roundTripNanos;
+    lastSweepNanos = env.nanoTime();
+    long cost = lastSweepNanos - began - (heads.size() + 1) * roundTripNanos;
     // Require two slow sweeps in a row, because one may be caused by a pause of this process.
-    long confirmed = Math.min(cost, costNanos);
-    costNanos = cost;
-    pauseNanos = confirmed < SLOW_NANOS ? 0 : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_PER_COST);
+    long confirmed = Math.min(cost, lastSweepCostNanos);
+    lastSweepCostNanos = cost;
+    pauseNanos =
+        confirmed < SLOW_NANOS ? 0 : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
     return heads;
   }
 
   private List<OutboxRow> search(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
-    for (Map.Entry<Long, Long> start : starts.entrySet()) {
+    for (Map.Entry<Long, Long> start : searchStarts.entrySet()) {
       // The database's clock may have stepped back.
       OutboxRow head = store.head(start.getKey(), Math.min(start.getValue(), recent));
       if (head != null) {

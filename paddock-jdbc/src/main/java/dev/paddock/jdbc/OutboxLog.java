@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 /** Logs each kind of warning at most once a minute. */
 final class OutboxLog {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String name;
   private final Environment env;
@@ -28,7 +28,8 @@ final class OutboxLog {
   void warn(String message, String detail) {
     long now = env.nanoTime();
     Long last = loggedAt.putIfAbsent(message, now);
-    if (last == null || (now - last >= QUIET_NANOS && loggedAt.replace(message, last, now))) {
+    if (last == null
+        || (now - last >= LOG_INTERVAL_NANOS && loggedAt.replace(message, last, now))) {
       LOGGER.log(System.Logger.Level.WARNING, "Outbox " + name + " " + message + ": " + detail);
     }
   }

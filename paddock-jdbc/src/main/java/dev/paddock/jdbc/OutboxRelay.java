@@ -53,7 +53,7 @@ final class OutboxRelay {
 
   private volatile long clockOffsetMillis;
   private volatile OutboxStore.Backlog backlog = new OutboxStore.Backlog(0, 0, 0);
-  private volatile long countedNanos;
+  private volatile long lastCountNanos;
   private volatile boolean databaseAvailable = true;
   private volatile boolean closed;
   private volatile Environment.Timer timer = () -> {};
@@ -78,7 +78,7 @@ final class OutboxRelay {
   void start() throws SQLException {
     long roundTripNanos = readClock();
     heads.read(nowMillis(), roundTripNanos);
-    count();
+    countBacklog();
     schedule(0);
   }
 
@@ -99,7 +99,7 @@ final class OutboxRelay {
   }
 
   /** Copies rows that have not been inserted yet, with IDs and due times that count from now. */
-  List<OutboxRow> renewed(List<OutboxRow> rows) {
+  List<OutboxRow> withNewDueTimes(List<OutboxRow> rows) {
     long extraMillis = delivery.extraMillisFor(rows.size());
     return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();
   }
@@ -136,7 +136,7 @@ final class OutboxRelay {
 
   private void run() {
     var unused =
-        then(completedFuture(true), start -> poll())
+        thenOnExecutor(completedFuture(true), start -> poll())
             .whenComplete(
                 (more, error) -> {
                   if (closed) {
@@ -158,17 +158,17 @@ final class OutboxRelay {
     long roundTripNanos = readClock();
     markDelivered();
     List<OutboxRow> first = heads.read(nowMillis(), roundTripNanos);
-    if (env.nanoTime() - countedNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
-      count();
+    if (env.nanoTime() - lastCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
+      countBacklog();
     }
     CompletableFuture<Boolean> more = completedFuture(false);
     for (OutboxRow head : first) {
-      more = then(more, before -> visit(head).thenApply(here -> before || here));
+      more = thenOnExecutor(more, before -> processState(head).thenApply(here -> before || here));
     }
     return more;
   }
 
-  private CompletableFuture<Boolean> visit(OutboxRow head) throws SQLException {
+  private CompletableFuture<Boolean> processState(OutboxRow head) throws SQLException {
     long now = nowMillis();
     if (head.state() < OutboxRow.FINISHED) {
       long latest = backlog.latestDueAt();
@@ -179,7 +179,7 @@ final class OutboxRelay {
       return completedFuture(purge(head, now));
     }
     // All rows in this state went to the same server, so checking the first row is enough.
-    return then(
+    return thenOnExecutor(
         delivery.currentGeneration(head),
         generation -> {
           if (generation == null) {
@@ -207,7 +207,7 @@ final class OutboxRelay {
     if (state > OutboxRow.CLAIMED) {
       repeated.add(rows.size());
     }
-    return then(
+    return thenOnExecutor(
         delivery.deliver(rows, DeliveryRoute.RELAY),
         confirmed -> {
           markDelivered();
@@ -233,12 +233,12 @@ final class OutboxRelay {
       List<byte[]> ids = group.getValue();
       for (int from = 0; from < ids.size(); from += OutboxStore.BATCH) {
         List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH));
-        store.mark(batch, group.getKey(), nowMillis() + millisIn(group.getKey()));
+        store.mark(batch, group.getKey(), nowMillis() + millisUntilDue(group.getKey()));
       }
     }
   }
 
-  private long millisIn(long state) {
+  private long millisUntilDue(long state) {
     if (state == OutboxRow.UNVERIFIED) {
       return FIRST_REPEAT_MILLIS;
     }
@@ -255,9 +255,9 @@ final class OutboxRelay {
     return env.nanoTime() - began;
   }
 
-  private void count() throws SQLException {
+  private void countBacklog() throws SQLException {
     backlog = store.backlog(heads.backlogStart());
-    countedNanos = env.nanoTime();
+    lastCountNanos = env.nanoTime();
   }
 
   private static List<byte[]> ids(List<OutboxRow> rows) {
@@ -265,7 +265,7 @@ final class OutboxRelay {
   }
 
   /** Continues on the executor, where JDBC may block. */
-  private <T extends @Nullable Object> CompletableFuture<Boolean> then(
+  private <T extends @Nullable Object> CompletableFuture<Boolean> thenOnExecutor(
       CompletableFuture<T> stage, Step<T> step) {
     try {
       return stage.thenComposeAsync(

@@ -10,12 +10,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * One row of the outbox table. Its state is a constant below or a {@link #stateOf generation}.
  *
- * @param instead a payload for the custom handler that replaces this row when its own writer
+ * @param replacement a payload for the custom handler that replaces this row when its own writer
  *     delivers it; not stored
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record OutboxRow(
-    byte[] id, String cache, byte[] payload, long state, long dueAt, byte @Nullable [] instead) {
+    byte[] id,
+    String cache,
+    byte[] payload,
+    long state,
+    long dueAt,
+    byte @Nullable [] replacement) {
   /** The writer delivers the row. A relay takes over once the row is due. */
   static final long NEW = 0;
 

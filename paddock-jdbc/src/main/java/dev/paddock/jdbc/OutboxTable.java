@@ -45,7 +45,7 @@ final class OutboxTable implements OutboxStore {
   }
 
   void requireTable() {
-    SQLException problem = problem();
+    SQLException problem = probeTable();
     if (problem != null) {
       throw new IllegalStateException(
           "The outbox table %s is missing or unreadable. Create it with Outbox.createTable, or add %s to your migrations:%n%s"
@@ -56,7 +56,7 @@ final class OutboxTable implements OutboxStore {
 
   void create() throws SQLException {
     // A user who may not run DDL can still call this once the table exists.
-    if (problem() == null) {
+    if (probeTable() == null) {
       return;
     }
     try {
@@ -65,13 +65,13 @@ final class OutboxTable implements OutboxStore {
       }
     } catch (SQLException e) {
       // Another process may have created it at the same time.
-      if (problem() != null) {
+      if (probeTable() != null) {
         throw e;
       }
     }
   }
 
-  private @Nullable SQLException problem() {
+  private @Nullable SQLException probeTable() {
     try {
       execute(select + "created_at = 0 AND 1 = 0", List.of(name), Statement::getUpdateCount);
       return null;
@@ -130,7 +130,7 @@ final class OutboxTable implements OutboxStore {
     List<OutboxRow> heads = new ArrayList<>();
     long from = OutboxRow.NEW;
     while (heads.size() < BATCH
-        && heads.addAll(query(sql, List.of(name, from), OutboxTable::row))) {
+        && heads.addAll(query(sql, List.of(name, from), OutboxTable::mapRow))) {
       from = heads.get(heads.size() - 1).state() + 1;
     }
     return heads;
@@ -142,7 +142,7 @@ final class OutboxTable implements OutboxStore {
         query(
             select + "state = ? AND due_at >= ? ORDER BY outbox_name, state, due_at LIMIT 1",
             List.of(name, state, dueFrom),
-            OutboxTable::row);
+            OutboxTable::mapRow);
     return first.isEmpty() ? null : first.get(0);
   }
 
@@ -152,13 +152,18 @@ final class OutboxTable implements OutboxStore {
     return query(
         select + "state = ? AND due_at BETWEEN ? AND ? ORDER BY " + order + " LIMIT " + BATCH,
         List.of(name, head.state(), head.dueAt(), dueBy),
-        OutboxTable::row);
+        OutboxTable::mapRow);
   }
 
   @Override
   public int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException {
-    return change(
-        update() + " state = ? AND due_at <= ? AND", ids, OutboxRow.CLAIMED, until, state, dueBy);
+    return executeForIds(
+        updatePrefix() + " state = ? AND due_at <= ? AND",
+        ids,
+        OutboxRow.CLAIMED,
+        until,
+        state,
+        dueBy);
   }
 
   @Override
@@ -172,20 +177,20 @@ final class OutboxTable implements OutboxStore {
                 row -> row.getBytes(1))
             : ids;
     if (!existing.isEmpty()) {
-      change(update(), existing, state, dueAt);
+      executeForIds(updatePrefix(), existing, state, dueAt);
     }
   }
 
   @Override
   public void delete(List<byte[]> ids, long state) throws SQLException {
-    change(dialect.deleteFrom(table) + " WHERE state = ? AND", ids, state);
+    executeForIds(dialect.deleteFrom(table) + " WHERE state = ? AND", ids, state);
   }
 
-  private String update() {
+  private String updatePrefix() {
     return "UPDATE " + dialect.byPrimaryKey(table) + " SET state = ?, due_at = ? WHERE";
   }
 
-  private int change(String start, List<byte[]> ids, Object... values) throws SQLException {
+  private int executeForIds(String start, List<byte[]> ids, Object... values) throws SQLException {
     List<Object> parameters = new ArrayList<>(List.of(values));
     parameters.addAll(padded(ids));
     return execute(start + idIn(ids), parameters, Statement::getUpdateCount);
@@ -206,7 +211,7 @@ final class OutboxTable implements OutboxStore {
     return Integer.highestOneBit(2 * ids.size() - 1);
   }
 
-  private static OutboxRow row(ResultSet row) throws SQLException {
+  private static OutboxRow mapRow(ResultSet row) throws SQLException {
     return new OutboxRow(
         row.getBytes(1), row.getString(2), row.getBytes(3), row.getLong(4), row.getLong(5));
   }

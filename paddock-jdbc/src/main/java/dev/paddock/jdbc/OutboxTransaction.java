@@ -32,7 +32,7 @@ import java.util.concurrent.TimeoutException;
  */
 public final class OutboxTransaction {
   /** The maximum number of rows that the writer delivers itself. The relay delivers the rest. */
-  private static final int MAX_REMEMBERED = 100_000;
+  private static final int MAX_ROWS_IN_MEMORY = 100_000;
 
   private static final long MAX_WAIT_SECONDS = 30;
 
@@ -75,7 +75,7 @@ public final class OutboxTransaction {
   public void flush() throws SQLException {
     if (!unwritten.isEmpty()) {
       // Reset the due times, so that the relay does not take the rows before this writer can.
-      write(relay.renewed(unwritten));
+      write(relay.withNewDueTimes(unwritten));
       unwritten.clear();
     }
   }
@@ -160,7 +160,7 @@ public final class OutboxTransaction {
   /** As {@link #afterCommit}, without blocking. The future completes on Paddock's executor. */
   public CompletableFuture<Boolean> afterCommitAsync() {
     CompletableFuture<Boolean> delivered = deliver();
-    if (relay.delivery.outage.isOn()) {
+    if (relay.delivery.outage.isActive()) {
       return completedFuture(false);
     }
     Executor next =
@@ -178,7 +178,7 @@ public final class OutboxTransaction {
     committed.addAll(unwritten);
     boolean complete = !overflowed;
     reset();
-    committed.replaceAll(relay.delivery::ofWriter);
+    committed.replaceAll(relay.delivery::forWriter);
     return deliver(committed, Thread.currentThread().getId())
         .thenApply(confirmed -> complete && confirmed == committed.size());
   }
@@ -219,14 +219,14 @@ public final class OutboxTransaction {
       return;
     }
     unwritten.addAll(added);
-    if (unwritten.size() >= MAX_REMEMBERED) {
+    if (unwritten.size() >= MAX_ROWS_IN_MEMORY) {
       flush();
     }
   }
 
   private void write(List<OutboxRow> added) throws SQLException {
     table.insert(connection, added, relay.nowMillis());
-    int room = MAX_REMEMBERED - rows.size();
+    int room = MAX_ROWS_IN_MEMORY - rows.size();
     overflowed |= added.size() > room;
     rows.addAll(added.size() > room ? added.subList(0, room) : added);
   }

@@ -28,7 +28,7 @@ final class Acquisition {
   private final String owner;
   private final Session session;
   private final Environment environment;
-  private final Runnable onTimeOver;
+  private final Runnable onExpiry;
   private final ReentrantLock lock = new ReentrantLock();
   private final List<Consumer<LossWatch.Signal>> watchers = new ArrayList<>();
   private final AtomicBoolean retryScheduled = new AtomicBoolean();
@@ -44,12 +44,12 @@ final class Acquisition {
       String owner,
       Session session,
       Environment environment,
-      Consumer<Acquisition> onTimeOver) {
+      Consumer<Acquisition> onExpiry) {
     this.name = name;
     this.owner = owner;
     this.session = session;
     this.environment = environment;
-    this.onTimeOver = () -> onTimeOver.accept(this);
+    this.onExpiry = () -> onExpiry.accept(this);
   }
 
   /** Returns the flag that is set while a retry of the release is scheduled. */
@@ -79,16 +79,16 @@ final class Acquisition {
   }
 
   /** Records that the node was created. Returns false if the lease was abandoned meanwhile. */
-  boolean hold(long createdBy, long leaseMillis) {
+  boolean hold(long czxid, long leaseMillis) {
     lock.lock();
     try {
       if (ending) {
         return false;
       }
       held = true;
-      token = createdBy;
+      token = czxid;
       endNanos = environment.nanoTime() + leaseMillis * 1_000_000L;
-      arm();
+      scheduleExpiry();
       return true;
     } finally {
       lock.unlock();
@@ -112,7 +112,7 @@ final class Acquisition {
     }
   }
 
-  private void arm() {
+  private void scheduleExpiry() {
     try {
       timer = environment.schedule(this::onTimer, endNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
@@ -128,14 +128,14 @@ final class Acquisition {
         return;
       }
       if (endNanos - environment.nanoTime() > 0) {
-        arm();
+        scheduleExpiry();
         return;
       }
       ending = true;
     } finally {
       lock.unlock();
     }
-    onTimeOver.run();
+    onExpiry.run();
   }
 
   /** Stops the timer, and prevents the lease from being held or extended again. */
@@ -166,7 +166,7 @@ final class Acquisition {
    * Registers a release, or returns an earlier release that has not failed. Releases must not
    * overlap: both could read the node, and the slower one would then delete the next holder's node.
    */
-  CompletableFuture<Boolean> releasing(CompletableFuture<Boolean> mine) {
+  CompletableFuture<Boolean> registerRelease(CompletableFuture<Boolean> mine) {
     lock.lock();
     try {
       if (release == null || release.isCompletedExceptionally()) {
@@ -196,14 +196,14 @@ final class Acquisition {
     }
   }
 
-  void tell(LossWatch.Signal signal) {
-    List<Consumer<LossWatch.Signal>> told;
+  void notifyWatchers(LossWatch.Signal signal) {
+    List<Consumer<LossWatch.Signal>> snapshot;
     lock.lock();
     try {
-      told = List.copyOf(watchers);
+      snapshot = List.copyOf(watchers);
     } finally {
       lock.unlock();
     }
-    told.forEach(watcher -> watcher.accept(signal));
+    snapshot.forEach(watcher -> watcher.accept(signal));
   }
 }

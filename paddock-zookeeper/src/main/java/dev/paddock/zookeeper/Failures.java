@@ -12,7 +12,7 @@ import org.apache.zookeeper.KeeperException;
 final class Failures {
   private Failures() {}
 
-  static boolean is(Throwable error, KeeperException.Code code) {
+  static boolean hasCode(Throwable error, KeeperException.Code code) {
     return Completions.unwrap(error) instanceof KeeperException known && known.code() == code;
   }
 
@@ -52,7 +52,7 @@ final class Failures {
         operation + " of the lease " + name + ": there is no connection to ZooKeeper", null, false);
   }
 
-  static StoreException silentSession(String operation, String name) {
+  static StoreException stalledSession(String operation, String name) {
     return new StoreException(
         operation
             + " of the lease "

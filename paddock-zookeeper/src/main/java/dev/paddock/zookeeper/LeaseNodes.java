@@ -50,7 +50,7 @@ final class LeaseNodes {
                 .transactionOp()
                 .create()
                 .withMode(CreateMode.EPHEMERAL)
-                .forPath(parent + "/" + encoded(name), data)
+                .forPath(parent + "/" + percentEncode(name), data)
                 .get()
                 .toRequestRecord();
     // The client may compress data, but every process must be able to read the owner.
@@ -59,7 +59,7 @@ final class LeaseNodes {
   }
 
   /** Percent-encodes everything except ASCII letters, digits, {@code -} and {@code _}. */
-  static String encoded(String name) {
+  static String percentEncode(String name) {
     StringBuilder text = new StringBuilder();
     for (byte each : name.getBytes(UTF_8)) {
       char character = (char) (each & 0xff);
@@ -80,19 +80,19 @@ final class LeaseNodes {
     return (owner + " " + leaseMillis + (holder.isEmpty() ? "" : " " + holder)).getBytes(UTF_8);
   }
 
-  static @Nullable String holderIn(String text) {
+  static @Nullable String parseHolder(String text) {
     String[] parts = text.split(" ", 3);
     return parts.length == 3 ? parts[2] : null;
   }
 
   /** Returns the owner, which is the text before the first space, or else the whole text. */
-  static String ownerIn(String text) {
+  static String parseOwner(String text) {
     int end = text.indexOf(' ');
     return end < 0 ? text : text.substring(0, end);
   }
 
   /** Returns the lease time that is stored in a node, or 0 if there is none. */
-  static long leaseMillisIn(String text) {
+  static long parseLeaseMillis(String text) {
     try {
       return Math.max(0, Long.parseLong(text.substring(text.indexOf(' ') + 1).split(" ", 2)[0]));
     } catch (NumberFormatException e) {

@@ -33,7 +33,7 @@ final class OrphanedNode {
   @SuppressWarnings("ReferenceEquality") // only one release may be in progress
   private void attempt() {
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
-    CompletionStage<Boolean> current = lease.releasing(mine);
+    CompletionStage<Boolean> current = lease.registerRelease(mine);
     current.whenComplete(
         (deleted, error) -> {
           if (error != null) {
@@ -58,7 +58,7 @@ final class OrphanedNode {
         (code, asked, context, data, stat) -> {
           if (code == Code.OK.intValue()
               && lease.session().owns(stat)
-              && LeaseNodes.ownerIn(Session.Node.of(data, stat).text()).equals(lease.owner())) {
+              && LeaseNodes.parseOwner(Session.Node.of(data, stat).text()).equals(lease.owner())) {
             handle.delete(
                 path, stat.getVersion(), (outcome, deleted, none) -> finish(outcome, result), null);
           } else {

@@ -35,14 +35,17 @@ final class Session {
   private final ReentrantLock lock = new ReentrantLock();
   private final SessionLife life;
 
-  /** Wraps a connected client, from which the leader heard at or after {@code heardNanos}. */
-  Session(ZooKeeper handle, Environment environment, Duration commandTimeout, long heardNanos) {
+  /**
+   * Wraps a connected client, from which the leader heard at or after {@code leaderContactNanos}.
+   */
+  Session(
+      ZooKeeper handle, Environment environment, Duration commandTimeout, long leaderContactNanos) {
     this.handle = handle;
     this.id = handle.getSessionId();
     this.timeout = Duration.ofMillis(handle.getSessionTimeout());
     this.environment = environment;
     this.commandTimeout = commandTimeout;
-    this.life = new SessionLife(timeout.toNanos(), heardNanos);
+    this.life = new SessionLife(timeout.toNanos(), leaderContactNanos);
   }
 
   record Node(String text, Stat stat) {
@@ -52,10 +55,10 @@ final class Session {
   }
 
   /** The result of a write, and the time until which the write proves the session to be alive. */
-  record Written<T>(T value, long aliveUntilNanos) {}
+  record WriteResult<T>(T value, long aliveUntilNanos) {}
 
   @SuppressWarnings("ReferenceEquality") // Each session has its own handle.
-  boolean isOf(ZooKeeper other) {
+  boolean usesHandle(ZooKeeper other) {
     return handle == other;
   }
 
@@ -72,33 +75,33 @@ final class Session {
     return stat.getEphemeralOwner() == id;
   }
 
-  private interface Answer<T> {
+  private interface ReplyCallback<T> {
     void accept(int code, String path, @Nullable T value);
   }
 
-  private interface Sending<T> {
-    void send(Answer<T> answer);
+  private interface Sender<T> {
+    void send(ReplyCallback<T> answer);
   }
 
-  private <T> CompletableFuture<T> send(String operation, String path, Sending<T> sending) {
+  private <T> CompletableFuture<T> send(String operation, String path, Sender<T> sender) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long sentNanos = environment.nanoTime();
     Environment.Timer deadline;
     try {
       deadline =
           environment.schedule(
-              () -> result.completeExceptionally(silent(operation, path)),
+              () -> result.completeExceptionally(timeoutException(operation, path)),
               commandTimeout.toNanos());
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(Failures.closed(operation, path));
       return result;
     }
-    sending.send(
+    sender.send(
         (code, answered, value) -> {
           deadline.cancel();
           KeeperException.Code known = KeeperException.Code.get(code);
           if (known == KeeperException.Code.OK || known == KeeperException.Code.NONODE) {
-            said(sentNanos);
+            recordReply(sentNanos);
           }
           if (known == KeeperException.Code.OK && value != null) {
             result.complete(value);
@@ -111,7 +114,7 @@ final class Session {
     return result;
   }
 
-  private StoreException silent(String operation, String path) {
+  private StoreException timeoutException(String operation, String path) {
     return new StoreException(
         operation
             + " of "
@@ -123,7 +126,7 @@ final class Session {
         true);
   }
 
-  private void said(long sentNanos) {
+  private void recordReply(long sentNanos) {
     lock.lock();
     try {
       life.onAnswer(sentNanos);
@@ -132,17 +135,17 @@ final class Session {
     }
   }
 
-  private <T> Written<T> written(T value, long sentNanos) {
+  private <T> WriteResult<T> recordWrite(T value, long sentNanos) {
     lock.lock();
     try {
-      return new Written<>(value, life.onWrite(sentNanos));
+      return new WriteResult<>(value, life.onWrite(sentNanos));
     } finally {
       lock.unlock();
     }
   }
 
   /** Creates an ephemeral node. */
-  CompletableFuture<Written<Stat>> create(CreateRequest request) {
+  CompletableFuture<WriteResult<Stat>> create(CreateRequest request) {
     long sentNanos = environment.nanoTime();
     return this.<Stat>send(
             "ACQUIRE",
@@ -155,7 +158,7 @@ final class Session {
                     CreateMode.EPHEMERAL,
                     (code, path, context, name, stat) -> answer.accept(code, path, stat),
                     null))
-        .thenApply(stat -> written(stat, sentNanos));
+        .thenApply(stat -> recordWrite(stat, sentNanos));
   }
 
   CompletableFuture<Node> read(String operation, String path) {
@@ -172,7 +175,7 @@ final class Session {
   }
 
   /** Reads a node after a no-op write, which proves the data current and the session alive. */
-  CompletableFuture<Written<Node>> confirm(String operation, String path) {
+  CompletableFuture<WriteResult<Node>> confirm(String operation, String path) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<List<?>> checked =
         send(
@@ -186,7 +189,7 @@ final class Session {
                     null));
     // A session's requests run in order, so the read need not wait for the write's reply.
     CompletableFuture<Node> read = read(operation, path);
-    return checked.thenCombine(read, (results, node) -> written(node, sentNanos));
+    return checked.thenCombine(read, (results, node) -> recordWrite(node, sentNanos));
   }
 
   CompletableFuture<Boolean> delete(String path, int version) {

@@ -23,39 +23,39 @@ final class SessionLife {
    * A process that was paused for most of T has no recent a, so it gets no guarantee until it has
    * been sending requests for another T/4.
    */
-  private static final int SAID_MAX = 64;
+  private static final int MAX_SAMPLES = 64;
 
   private final long timeoutNanos;
-  private final ArrayDeque<Long> said = new ArrayDeque<>();
-  private long heardNanos;
+  private final ArrayDeque<Long> requestTimes = new ArrayDeque<>();
+  private long leaderContactNanos;
 
-  /** Tracks a session from which the leader heard at or after {@code heardNanos}. */
-  SessionLife(long timeoutNanos, long heardNanos) {
+  /** Tracks a session from which the leader heard at or after {@code leaderContactNanos}. */
+  SessionLife(long timeoutNanos, long leaderContactNanos) {
     this.timeoutNanos = timeoutNanos;
-    this.heardNanos = heardNanos;
+    this.leaderContactNanos = leaderContactNanos;
   }
 
   /** Records a reply to a request that was sent at the given time. */
   void onAnswer(long sentNanos) {
-    Long last = said.peekLast();
+    Long last = requestTimes.peekLast();
     // Spaces the samples out, so that a few of them cover the whole timeout.
-    if (last == null || sentNanos - last >= timeoutNanos / (SAID_MAX / 2)) {
-      said.addLast(sentNanos);
-      if (said.size() > SAID_MAX) {
-        said.removeFirst();
+    if (last == null || sentNanos - last >= timeoutNanos / (MAX_SAMPLES / 2)) {
+      requestTimes.addLast(sentNanos);
+      if (requestTimes.size() > MAX_SAMPLES) {
+        requestTimes.removeFirst();
       }
     }
   }
 
   /** Records a successful write, and returns the earliest time at which the session can expire. */
   long onWrite(long sentNanos) {
-    while (!said.isEmpty() && sentNanos - said.getFirst() >= timeoutNanos / 4) {
-      long heard = said.removeFirst();
-      if (heard - heardNanos > 0) {
-        heardNanos = heard;
+    while (!requestTimes.isEmpty() && sentNanos - requestTimes.getFirst() >= timeoutNanos / 4) {
+      long heard = requestTimes.removeFirst();
+      if (heard - leaderContactNanos > 0) {
+        leaderContactNanos = heard;
       }
     }
     onAnswer(sentNanos);
-    return heardNanos + timeoutNanos;
+    return leaderContactNanos + timeoutNanos;
   }
 }

@@ -15,51 +15,51 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the current session, and sends a heartbeat eight times per session timeout. */
 final class Sessions {
-  private static final long LOOK_NANOS = 1_000_000_000L;
-  private static final int BEATS = 8;
+  private static final long DISCONNECTED_POLL_NANOS = 1_000_000_000L;
+  private static final int HEARTBEATS_PER_TIMEOUT = 8;
 
   private final CuratorFramework client;
   private final Environment environment;
   private final Duration commandTimeout;
-  private final String beatPath;
+  private final String heartbeatPath;
   private final ReentrantLock lock = new ReentrantLock();
   private @Nullable Session current;
   private boolean closed;
-  private Environment.@Nullable Timer beat;
+  private Environment.@Nullable Timer heartbeatTimer;
 
   /** A time before the current session began, or null if no such time is known. */
-  private @Nullable Long withoutNanos;
+  private @Nullable Long earliestStartNanos;
 
   /** Tracks a client. It is {@code fresh} if it was started after {@code startNanos}. */
   Sessions(
       CuratorFramework client,
       Environment environment,
       Duration commandTimeout,
-      String beatPath,
+      String heartbeatPath,
       boolean fresh,
       long startNanos) {
     this.client = client;
     this.environment = environment;
     this.commandTimeout = commandTimeout;
-    this.beatPath = beatPath;
-    this.withoutNanos = fresh ? startNanos : null;
+    this.heartbeatPath = heartbeatPath;
+    this.earliestStartNanos = fresh ? startNanos : null;
   }
 
   /** Starts the heartbeat. */
   void start() {
-    beat();
+    sendHeartbeat();
   }
 
   /** Returns the current session, or null if there is no connection. Never blocks. */
-  @Nullable Session now() {
-    ZooKeeper handle = connected();
+  @Nullable Session current() {
+    ZooKeeper handle = connectedHandle();
     lock.lock();
     try {
       if (handle == null) {
         return null;
       }
-      if (current == null || !current.isOf(handle)) {
-        current = new Session(handle, environment, commandTimeout, heardNanos(handle));
+      if (current == null || !current.usesHandle(handle)) {
+        current = new Session(handle, environment, commandTimeout, leaderContactNanos(handle));
       }
       return current;
     } finally {
@@ -71,12 +71,14 @@ final class Sessions {
    * Returns a lower bound for the leader's last contact with a session. Creating a session contacts
    * the leader. For a session that predates this store, the bound relies on the client's pings.
    */
-  private long heardNanos(ZooKeeper handle) {
+  private long leaderContactNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();
-    return withoutNanos == null ? environment.nanoTime() - timeoutNanos / 12 * 7 : withoutNanos;
+    return earliestStartNanos == null
+        ? environment.nanoTime() - timeoutNanos / 12 * 7
+        : earliestStartNanos;
   }
 
-  private @Nullable ZooKeeper connected() {
+  private @Nullable ZooKeeper connectedHandle() {
     // Without a connection, getZooKeeper() might close a handle, which blocks.
     if (client.getState() != CuratorFrameworkState.STARTED
         || !client.getZookeeperClient().isConnected()) {
@@ -98,23 +100,23 @@ final class Sessions {
   void onLost() {
     lock.lock();
     try {
-      withoutNanos = environment.nanoTime();
+      earliestStartNanos = environment.nanoTime();
     } finally {
       lock.unlock();
     }
   }
 
-  private void beat() {
-    Session session = now();
-    long nextNanos = LOOK_NANOS;
+  private void sendHeartbeat() {
+    Session session = current();
+    long nextNanos = DISCONNECTED_POLL_NANOS;
     if (session != null) {
-      nextNanos = session.timeout().toNanos() / BEATS;
-      var unused = session.read("PING", beatPath);
+      nextNanos = session.timeout().toNanos() / HEARTBEATS_PER_TIMEOUT;
+      var unused = session.read("PING", heartbeatPath);
     }
     lock.lock();
     try {
       if (!closed) {
-        beat = environment.schedule(this::beat, nextNanos);
+        heartbeatTimer = environment.schedule(this::sendHeartbeat, nextNanos);
       }
     } catch (RejectedExecutionException e) {
       closed = true;
@@ -127,8 +129,8 @@ final class Sessions {
     lock.lock();
     try {
       closed = true;
-      if (beat != null) {
-        beat.cancel();
+      if (heartbeatTimer != null) {
+        heartbeatTimer.cancel();
       }
     } finally {
       lock.unlock();

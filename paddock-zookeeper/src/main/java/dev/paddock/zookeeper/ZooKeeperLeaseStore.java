@@ -50,31 +50,31 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
    * and counts as lost in any other session, even while its node still exists.
    */
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(100);
-  private static final int STEPS_MAX = 3;
-  private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_ROUND_TRIPS = 3;
+  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final CuratorFramework client;
-  private final LeavingZooKeeper.@Nullable Factory own;
+  private final DetachableZooKeeper.@Nullable Factory ownFactory;
   private final LeaseNodes nodes;
   private final String address;
   private final Environment environment;
   private final Sessions sessions;
   private final Duration leaseTimeMax;
   private final Map<String, Acquisition> acquisitions = new ConcurrentHashMap<>();
-  private final Set<NodeHints> hints = ConcurrentHashMap.newKeySet();
+  private final Set<ReleaseSubscription> subscriptions = ConcurrentHashMap.newKeySet();
   private final ConnectionStateListener listener = this::onConnectionState;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private ZooKeeperLeaseStore(
       CuratorFramework client,
-      LeavingZooKeeper.@Nullable Factory own,
+      DetachableZooKeeper.@Nullable Factory ownFactory,
       LeaseNodes nodes,
       String address,
       Environment environment,
       Sessions sessions,
       Duration leaseTimeMax) {
     this.client = client;
-    this.own = own;
+    this.ownFactory = ownFactory;
     this.nodes = nodes;
     this.address = address;
     this.environment = environment;
@@ -85,7 +85,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   /** Creates a store on a connected client. Our own client was started after {@code startNanos}. */
   static ZooKeeperLeaseStore open(
       CuratorFramework client,
-      LeavingZooKeeper.@Nullable Factory own,
+      DetachableZooKeeper.@Nullable Factory ownFactory,
       LeaseNodes nodes,
       String address,
       Environment environment,
@@ -98,9 +98,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             environment,
             options.commandTimeout(),
             nodes.parentPath(),
-            own != null,
+            ownFactory != null,
             startNanos);
-    Session session = sessions.now();
+    Session session = sessions.current();
     if (session == null) {
       throw new StoreException(
           "ZooKeeper at " + address + " can't be opened: the connection was lost again",
@@ -109,7 +109,13 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     ZooKeeperLeaseStore store =
         new ZooKeeperLeaseStore(
-            client, own, nodes, address, environment, sessions, session.timeout().dividedBy(2));
+            client,
+            ownFactory,
+            nodes,
+            address,
+            environment,
+            sessions,
+            session.timeout().dividedBy(2));
     client.getConnectionStateListenable().addListener(store.listener);
     sessions.start();
     return store;
@@ -133,7 +139,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   @Override
   public Duration patience(Duration commandTimeout) {
-    return commandTimeout.multipliedBy(STEPS_MAX);
+    return commandTimeout.multipliedBy(MAX_ROUND_TRIPS);
   }
 
   /** Returns the lease time, capped at the session's known life, less 1% and 2 ms for drift. */
@@ -147,7 +153,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Converts any failure of the stage to a {@link StoreException}. */
-  private static <T> CompletableFuture<T> told(
+  private static <T> CompletableFuture<T> translateErrors(
       String operation, String name, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
     stage.whenComplete(
@@ -167,7 +173,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return failed(Failures.closed("ACQUIRE", name));
     }
-    Session session = sessions.now();
+    Session session = sessions.current();
     if (session == null) {
       return failed(Failures.notConnected("ACQUIRE", name));
     }
@@ -180,10 +186,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       return failed(new StoreException("ACQUIRE of the lease " + name + " failed", e, false));
     }
     Acquisition own =
-        new Acquisition(name, request.owner(), session, environment, this::onTimeOver);
+        new Acquisition(name, request.owner(), session, environment, this::releaseInBackground);
     Acquisition before = acquisitions.putIfAbsent(request.owner(), own);
     return before == null
-        ? told("ACQUIRE", name, create(request, create, own, true))
+        ? translateErrors("ACQUIRE", name, create(request, create, own, true))
         : replay(request, before);
   }
 
@@ -203,24 +209,24 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   private CompletableFuture<LeaseReply> create(
-      LeaseRequest request, CreateRequest create, Acquisition own, boolean again) {
+      LeaseRequest request, CreateRequest create, Acquisition own, boolean mayCreateParents) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
-    CompletionStage<Session.Written<Stat>> creating = own.session().create(create);
+    CompletionStage<Session.WriteResult<Stat>> creating = own.session().create(create);
     creating.whenComplete(
         (written, error) -> {
           if (error == null) {
             try {
-              result.complete(created(request, own, sentNanos, written));
+              result.complete(onCreated(request, own, sentNanos, written));
             } catch (StoreException e) {
               result.completeExceptionally(e);
             }
-          } else if (Failures.is(error, KeeperException.Code.NODEEXISTS)) {
+          } else if (Failures.hasCode(error, KeeperException.Code.NODEEXISTS)) {
             acquisitions.remove(request.owner(), own);
             result.complete(new LeaseReply(LeaseReply.Status.HELD, 0, 0));
-          } else if (again && Failures.is(error, KeeperException.Code.NONODE)) {
+          } else if (mayCreateParents && Failures.hasCode(error, KeeperException.Code.NONODE)) {
             CompletionStage<LeaseReply> second =
-                parents().thenCompose(made -> create(request, create, own, false));
+                createParents().thenCompose(made -> create(request, create, own, false));
             second.whenComplete(
                 (reply, failure) -> {
                   if (failure == null) {
@@ -242,28 +248,28 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return result;
   }
 
-  private LeaseReply created(
-      LeaseRequest request, Acquisition own, long sentNanos, Session.Written<Stat> written) {
+  private LeaseReply onCreated(
+      LeaseRequest request, Acquisition own, long sentNanos, Session.WriteResult<Stat> written) {
     long token = written.value().getCzxid();
     long valid = validMillis(request.leaseMillis(), sentNanos, written.aliveUntilNanos());
     long tookMillis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - sentNanos);
     if (tookMillis > request.validForMillis()) {
-      onTimeOver(own);
+      releaseInBackground(own);
       return new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0);
     }
     if (!own.hold(token, request.leaseMillis())) {
-      onTimeOver(own);
+      releaseInBackground(own);
       throw new StoreException(
           "ACQUIRE of the lease " + request.name() + " was abandoned", null, true);
     }
     if (valid <= 0) {
-      throw Failures.silentSession("ACQUIRE", request.name());
+      throw Failures.stalledSession("ACQUIRE", request.name());
     }
     return new LeaseReply(LeaseReply.Status.GRANTED, token, valid);
   }
 
   /** Recreates the parent of all lock nodes, after someone has deleted it. */
-  private CompletableFuture<Boolean> parents() {
+  private CompletableFuture<Boolean> createParents() {
     CompletableFuture<Boolean> made = new CompletableFuture<>();
     try {
       client
@@ -287,7 +293,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (own == null || own.token() != token || !own.name().equals(name)) {
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
-    Session session = sessions.now();
+    Session session = sessions.current();
     if (session == null) {
       return failed(Failures.notConnected("EXTEND", name));
     }
@@ -296,7 +302,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
     long sentNanos = environment.nanoTime();
-    return told(
+    return translateErrors(
         "EXTEND",
         name,
         confirm("EXTEND", session, name)
@@ -311,7 +317,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                   }
                   long valid = validMillis(leaseMillis, sentNanos, found.aliveUntilNanos());
                   if (valid <= 0) {
-                    throw Failures.silentSession("EXTEND", name);
+                    throw Failures.stalledSession("EXTEND", name);
                   }
                   return new LeaseExtension(true, valid);
                 }));
@@ -323,11 +329,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   private static boolean isOurs(Session session, String owner, Session.Node node) {
-    return session.owns(node.stat()) && LeaseNodes.ownerIn(node.text()).equals(owner);
+    return session.owns(node.stat()) && LeaseNodes.parseOwner(node.text()).equals(owner);
   }
 
   /** Reads a lock's current node. The result is null if the node or the session is gone. */
-  private CompletionStage<Session.@Nullable Written<Session.Node>> confirm(
+  private CompletionStage<Session.@Nullable WriteResult<Session.Node>> confirm(
       String operation, Session session, String name) {
     String path;
     try {
@@ -335,14 +341,15 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     } catch (Exception e) {
       return failed(new StoreException(operation + " of the lease " + name + " failed", e, false));
     }
-    CompletableFuture<Session.@Nullable Written<Session.Node>> result = new CompletableFuture<>();
-    CompletionStage<Session.Written<Session.Node>> confirmed = session.confirm(operation, path);
+    CompletableFuture<Session.@Nullable WriteResult<Session.Node>> result =
+        new CompletableFuture<>();
+    CompletionStage<Session.WriteResult<Session.Node>> confirmed = session.confirm(operation, path);
     confirmed.whenComplete(
         (found, error) -> {
           if (error == null) {
             result.complete(found);
-          } else if (Failures.is(error, KeeperException.Code.NONODE)
-              || Failures.is(error, KeeperException.Code.SESSIONEXPIRED)) {
+          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
+              || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
             result.complete(null);
           } else {
             result.completeExceptionally(error);
@@ -353,7 +360,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   private void lose(Acquisition own) {
     own.end();
-    own.tell(Signal.LOST);
+    own.notifyWatchers(Signal.LOST);
     // The session, and so the node, may have survived.
     retryRelease(own);
   }
@@ -367,16 +374,16 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (own != null) {
       return release(own);
     }
-    Session session = sessions.now();
+    Session session = sessions.current();
     return session == null
         ? failed(Failures.notConnected("RELEASE", name))
-        : told("RELEASE", name, free(session, name, owner));
+        : translateErrors("RELEASE", name, deleteIfOwned(session, name, owner));
   }
 
   private CompletionStage<Boolean> release(Acquisition own) {
     own.end();
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
-    CompletableFuture<Boolean> one = own.releasing(mine);
+    CompletableFuture<Boolean> one = own.registerRelease(mine);
     if (isMine(one, mine)) {
       CompletionStage<Boolean> attempt = mine;
       attempt.whenComplete(
@@ -388,11 +395,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       if (!own.session().handle().getState().isAlive()) {
         acquisitions.remove(own.owner(), own);
         mine.complete(false);
-      } else if (sessions.now() == null) {
+      } else if (sessions.current() == null) {
         // Fail now, because the client would queue the request. The engine times the retries.
         mine.completeExceptionally(Failures.notConnected("RELEASE", own.name()));
       } else {
-        CompletionStage<Boolean> freeing = free(own.session(), own.name(), own.owner());
+        CompletionStage<Boolean> freeing = deleteIfOwned(own.session(), own.name(), own.owner());
         freeing.whenComplete(
             (freed, error) -> {
               if (error == null) {
@@ -412,19 +419,19 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return one == mine;
   }
 
-  private CompletableFuture<Boolean> free(Session session, String name, String owner) {
+  private CompletableFuture<Boolean> deleteIfOwned(Session session, String name, String owner) {
     return confirm("RELEASE", session, name)
         .thenCompose(
             found -> {
               if (found == null || !isOurs(session, owner, found.value())) {
                 return CompletableFuture.completedFuture(false);
               }
-              return deleted(session, name, found.value().stat().getVersion());
+              return deleteNode(session, name, found.value().stat().getVersion());
             })
         .toCompletableFuture();
   }
 
-  private CompletionStage<Boolean> deleted(Session session, String name, int version) {
+  private CompletionStage<Boolean> deleteNode(Session session, String name, int version) {
     String path;
     try {
       path = nodes.path(name);
@@ -437,8 +444,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         (done, error) -> {
           if (error == null) {
             result.complete(true);
-          } else if (Failures.is(error, KeeperException.Code.NONODE)
-              || Failures.is(error, KeeperException.Code.SESSIONEXPIRED)) {
+          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
+              || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
             result.complete(false);
           } else {
             result.completeExceptionally(error);
@@ -448,7 +455,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Releases a lease, and retries until ZooKeeper replies or the session ends. */
-  private void onTimeOver(Acquisition own) {
+  private void releaseInBackground(Acquisition own) {
     if (!closed.get()) {
       release(own);
     }
@@ -463,9 +470,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       environment.schedule(
           () -> {
             own.retryScheduled().set(false);
-            onTimeOver(own);
+            releaseInBackground(own);
           },
-          AGAIN_NANOS);
+          RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
       // Shutting down: close() takes over.
       own.retryScheduled().set(false);
@@ -483,10 +490,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return NoHints.INSTANCE;
     }
-    NodeHints[] self = new NodeHints[1];
-    NodeHints made = new NodeHints(sessions, path, onHint, () -> hints.remove(self[0]));
+    ReleaseSubscription[] self = new ReleaseSubscription[1];
+    ReleaseSubscription made =
+        new ReleaseSubscription(sessions, path, onHint, () -> subscriptions.remove(self[0]));
     self[0] = made;
-    hints.add(made);
+    subscriptions.add(made);
     made.start();
     if (closed.get()) {
       made.close();
@@ -518,7 +526,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     try {
       path = nodes.path(own.name());
     } catch (Exception e) {
-      own.tell(Signal.SUSPECT);
+      own.notifyWatchers(Signal.SUSPECT);
       return;
     }
     Watcher watcher =
@@ -539,25 +547,25 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (stat.getCzxid() != own.token()) {
               lose(own);
             }
-          } else if (Failures.is(error, KeeperException.Code.NONODE)
-              || Failures.is(error, KeeperException.Code.SESSIONEXPIRED)) {
+          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
+              || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
             lose(own);
           } else {
-            own.tell(Signal.SUSPECT);
+            own.notifyWatchers(Signal.SUSPECT);
           }
         });
   }
 
   private void onConnectionState(CuratorFramework curator, ConnectionState state) {
     switch (state) {
-      case SUSPENDED -> acquisitions.values().forEach(own -> own.tell(Signal.SUSPECT));
+      case SUSPENDED -> acquisitions.values().forEach(own -> own.notifyWatchers(Signal.SUSPECT));
       case LOST -> {
         sessions.onLost();
         loseOtherSessions();
       }
       case CONNECTED, RECONNECTED -> {
         loseOtherSessions();
-        hints.forEach(NodeHints::start);
+        subscriptions.forEach(ReleaseSubscription::start);
       }
       default -> {
         // Read-only servers grant nothing.
@@ -567,7 +575,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   /** Reports the leases of earlier sessions as lost, or all leases if there is no session. */
   private void loseOtherSessions() {
-    Session now = sessions.now();
+    Session now = sessions.current();
     for (Acquisition own : acquisitions.values()) {
       if (now == null || !isSame(now, own.session())) {
         lose(own);
@@ -580,11 +588,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return failed(Failures.closed("INSPECT", name));
     }
-    Session session = sessions.now();
+    Session session = sessions.current();
     if (session == null) {
       return failed(Failures.notConnected("INSPECT", name));
     }
-    return told(
+    return translateErrors(
         "INSPECT",
         name,
         confirm("INSPECT", session, name)
@@ -595,11 +603,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                         : inspection(
                             name,
                             LeaseInspection.Verdict.HELD,
-                            LeaseNodes.ownerIn(found.value().text()),
+                            LeaseNodes.parseOwner(found.value().text()),
                             found.value().stat().getCzxid(),
                             // An upper bound: only the holder knows the last extension.
-                            LeaseNodes.leaseMillisIn(found.value().text()),
-                            LeaseNodes.holderIn(found.value().text()))));
+                            LeaseNodes.parseLeaseMillis(found.value().text()),
+                            LeaseNodes.parseHolder(found.value().text()))));
   }
 
   private LeaseInspection inspection(
@@ -624,29 +632,29 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     client.getConnectionStateListenable().removeListener(listener);
     sessions.close();
-    List.copyOf(hints).forEach(NodeHints::close);
+    List.copyOf(subscriptions).forEach(ReleaseSubscription::close);
     boolean holding = false;
     for (Acquisition acquisition : acquisitions.values()) {
       long leftNanos = acquisition.leftNanos();
       acquisition.end();
       holding |= leftNanos > 0;
-      if (own == null) {
+      if (ownFactory == null) {
         new OrphanedNode(nodes, acquisition).deleteAfter(leftNanos);
       }
     }
     acquisitions.clear();
-    if (own != null && holding && !own.isInUse()) {
+    if (ownFactory != null && holding && !ownFactory.isInUse()) {
       // A handle from the application's factory cannot disconnect without ending its session.
       CompletableFuture.delayedExecutor(leaseTimeMax.toNanos(), TimeUnit.NANOSECONDS)
           .execute(client::close);
-    } else if (own != null) {
+    } else if (ownFactory != null) {
       if (holding) {
         // Leave the session open. Holders may still be working, and closing it would let others
         // acquire their locks.
-        own.end();
+        ownFactory.end();
       }
       client.close();
-      own.end();
+      ownFactory.end();
     }
   }
 }

@@ -29,31 +29,31 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects to ZooKeeper, creates the parent of the lock nodes, and creates the store. */
 final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
-  private static final Duration SESSION = Duration.ofSeconds(30);
-  private static final int TRIES = 3;
+  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(30);
+  private static final int MAX_RETRIES = 3;
   private static final int PAUSE_MILLIS = 100;
 
   private final @Nullable CuratorFramework applicationClient;
   private final ZooKeeperUris.@Nullable Parsed uri;
-  private final UnaryOperator<CuratorFrameworkFactory.Builder> customizing;
+  private final UnaryOperator<CuratorFrameworkFactory.Builder> customizer;
 
   ZooKeeperLeaseStoreFactory(
       @Nullable CuratorFramework applicationClient,
       ZooKeeperUris.@Nullable Parsed uri,
-      UnaryOperator<CuratorFrameworkFactory.Builder> customizing) {
+      UnaryOperator<CuratorFrameworkFactory.Builder> customizer) {
     this.applicationClient = applicationClient;
     this.uri = uri;
-    this.customizing = customizing;
+    this.customizer = customizer;
   }
 
   @Override
   public LeaseStore open(Environment environment, StoreOptions options) {
     long startNanos = environment.nanoTime();
-    LeavingZooKeeper.Factory own =
-        applicationClient == null ? new LeavingZooKeeper.Factory() : null;
+    DetachableZooKeeper.Factory own =
+        applicationClient == null ? new DetachableZooKeeper.Factory() : null;
     CuratorFramework client =
         own != null
-            ? ownClient(requireNonNull(uri, "uri"), options, own)
+            ? createClient(requireNonNull(uri, "uri"), options, own)
             : requireNonNull(applicationClient);
     if (own != null) {
       client.start();
@@ -76,7 +76,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
             false);
       }
       LeaseNodes nodes = new LeaseNodes(client, uri == null ? "" : uri.path());
-      makeParents(client, nodes.parent());
+      createParents(client, nodes.parent());
       return ZooKeeperLeaseStore.open(
           client, own, nodes, String.valueOf(this), environment, options, startNanos);
     } catch (Exception e) {
@@ -84,11 +84,11 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
         client.close();
         own.end();
       }
-      throw explained(e);
+      throw translateError(e);
     }
   }
 
-  private RuntimeException explained(Exception error) {
+  private RuntimeException translateError(Exception error) {
     if (error instanceof InterruptedException) {
       Thread.currentThread().interrupt();
       return new PaddockInterruptedException(
@@ -109,7 +109,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
             false);
   }
 
-  private static void makeParents(CuratorFramework client, String parent) throws Exception {
+  private static void createParents(CuratorFramework client, String parent) throws Exception {
     try {
       // Creating needs permission on the parent, even if the node exists.
       if (client.checkExists().forPath(parent) == null) {
@@ -121,16 +121,18 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     }
   }
 
-  private CuratorFramework ownClient(
-      ZooKeeperUris.Parsed target, StoreOptions options, LeavingZooKeeper.Factory factory) {
+  private CuratorFramework createClient(
+      ZooKeeperUris.Parsed target, StoreOptions options, DetachableZooKeeper.Factory factory) {
     CuratorFrameworkFactory.Builder builder =
         CuratorFrameworkFactory.builder()
             .connectString(target.servers())
-            .sessionTimeoutMs((int) SESSION.toMillis())
+            .sessionTimeoutMs((int) SESSION_TIMEOUT.toMillis())
             .connectionTimeoutMs(
                 (int)
-                    Math.min(SESSION.toMillis(), Math.max(1, options.connectTimeout().toMillis())))
-            .retryPolicy(new RetryNTimes(TRIES, PAUSE_MILLIS))
+                    Math.min(
+                        SESSION_TIMEOUT.toMillis(),
+                        Math.max(1, options.connectTimeout().toMillis())))
+            .retryPolicy(new RetryNTimes(MAX_RETRIES, PAUSE_MILLIS))
             // Use the addresses in the URI, not those that the servers advertise.
             .ensembleTracker(false)
             .zookeeperFactory(factory);
@@ -138,13 +140,13 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     if (credentials != null) {
       builder
           .authorization("digest", credentials.getBytes(StandardCharsets.UTF_8))
-          .aclProvider(new OurselvesOnly());
+          .aclProvider(new CreatorOnlyAcl());
     }
-    return customizing.apply(builder).build();
+    return customizer.apply(builder).build();
   }
 
   /** Gives a node's creator all permissions, and other users none. */
-  private static final class OurselvesOnly implements ACLProvider {
+  private static final class CreatorOnlyAcl implements ACLProvider {
     @Override
     public List<ACL> getDefaultAcl() {
       return ZooDefs.Ids.CREATOR_ALL_ACL;

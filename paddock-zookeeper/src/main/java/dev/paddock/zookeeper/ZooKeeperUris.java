@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZooKeeperUris {
   private static final String SCHEME = "zookeeper://";
-  private static final String ADVICE =
+  private static final String SYNTAX_HELP =
       "; write zookeeper://user:password@host1:2181,host2:2181/path and percent-encode special"
           + " characters of user and password";
-  private static final int PORT = 2181;
+  private static final int DEFAULT_PORT = 2181;
 
   /** Matches a host and an optional port. Container host names can contain underscores. */
   private static final Pattern SERVER =
@@ -66,7 +66,9 @@ final class ZooKeeperUris {
         throw malformed("the part before the '@' is not user:password");
       }
       credentials =
-          decoded(rest.substring(0, separator)) + ":" + decoded(rest.substring(separator + 1, at));
+          percentDecode(rest.substring(0, separator))
+              + ":"
+              + percentDecode(rest.substring(separator + 1, at));
       rest = rest.substring(at + 1);
     }
     int slash = rest.indexOf('/');
@@ -86,7 +88,7 @@ final class ZooKeeperUris {
         throw malformed("a host, or its port, is missing or malformed");
       }
       String digits = matcher.group(2);
-      int port = digits == null ? PORT : Integer.parseInt(digits);
+      int port = digits == null ? DEFAULT_PORT : Integer.parseInt(digits);
       if (port < 1 || port > 65_535) {
         throw malformed("a port is not between 1 and 65535");
       }
@@ -95,7 +97,7 @@ final class ZooKeeperUris {
     return new Parsed(String.join(",", servers), path, credentials);
   }
 
-  private static String decoded(String text) {
+  private static String percentDecode(String text) {
     try {
       // URLDecoder would turn a plus sign into a space.
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -106,6 +108,6 @@ final class ZooKeeperUris {
   }
 
   private static IllegalArgumentException malformed(String what) {
-    return new IllegalArgumentException("malformed ZooKeeper URI: " + what + ADVICE);
+    return new IllegalArgumentException("malformed ZooKeeper URI: " + what + SYNTAX_HELP);
   }
 }

@@ -33,7 +33,7 @@ final class CallerExecutor implements Executor {
   }
 
   /** Returns a copy that completes on the executor. Cancelling it does not affect the original. */
-  <T> CompletableFuture<T> relay(CompletionStage<T> answer) {
+  <T> CompletableFuture<T> copyOnExecutor(CompletionStage<T> answer) {
     CompletableFuture<T> copy = new CompletableFuture<>();
     answer.whenCompleteAsync(
         (value, error) -> {

@@ -22,7 +22,7 @@ final class DelayedRelease {
   private static final long RETRY_NANOS_MAX = 1_000_000_000L;
 
   /** The limit on holds kept in memory. Further holds end by expiring in the store. */
-  private static final int TRACKED_MAX = 10_000;
+  private static final int MAX_TRACKED_HOLDS = 10_000;
 
   private final LeaseEngine engine;
   private final String name;
@@ -34,9 +34,9 @@ final class DelayedRelease {
   private final long retryNanos;
 
   /** The time until which the store is known to keep the lease. */
-  private volatile long coveredNanos;
+  private volatile long storeExpiryNanos;
 
-  private volatile boolean answered;
+  private volatile boolean confirmed;
   private volatile boolean warned;
 
   DelayedRelease(
@@ -44,14 +44,14 @@ final class DelayedRelease {
       String name,
       String owner,
       long token,
-      long coveredNanos,
+      long storeExpiryNanos,
       long untilNanos,
       long retryNanos) {
     this.engine = engine;
     this.name = name;
     this.owner = owner;
     this.token = token;
-    this.coveredNanos = coveredNanos;
+    this.storeExpiryNanos = storeExpiryNanos;
     this.untilNanos = untilNanos;
     this.retryNanos = retryNanos;
   }
@@ -63,10 +63,10 @@ final class DelayedRelease {
       release(then);
       return;
     }
-    engine.delayed().add(this);
+    engine.delayedReleases().add(this);
     long leftMillis = (untilNanos - now + 999_999) / 1_000_000L;
     boolean expires = engine.store() instanceof LeaseExpiry;
-    long millis = expires ? leftMillis : LeaseTerms.stepMillis(leftMillis, engine.store());
+    long millis = expires ? leftMillis : LeaseTerms.clampToStore(leftMillis, engine.store());
     engine
         .gateway()
         .<LeaseExtension>call(
@@ -77,13 +77,13 @@ final class DelayedRelease {
               if (reply == null) {
                 retry();
               } else if (reply.extended()) {
-                onKept(now + millis * 1_000_000L, reply.millis(), expires);
+                onExtended(now + millis * 1_000_000L, reply.millis(), expires);
               } else {
                 warnIfEarly(engine.env().nanoTime(), "the store lost it");
                 // A minority of Redlock servers may still have the lease. If the hold was
                 // confirmed, leave it there: it keeps others out while restarted servers cannot
                 // vote.
-                if (answered) {
+                if (confirmed) {
                   stepAfter(Long.MAX_VALUE);
                 } else {
                   release(released -> {});
@@ -102,14 +102,14 @@ final class DelayedRelease {
         : engine.store().extend(name, owner, token, millis);
   }
 
-  private void onKept(long keptUntilNanos, long grantedMillis, boolean expires) {
-    answered = true;
-    coveredNanos = keptUntilNanos;
+  private void onExtended(long keptUntilNanos, long grantedMillis, boolean expires) {
+    confirmed = true;
+    storeExpiryNanos = keptUntilNanos;
     long longestMillis = engine.store().leaseTimeMax().toMillis();
     if (untilNanos - keptUntilNanos > 0) {
       stepAfter(grantedMillis * 1_000_000L / 3);
-    } else if (expires && engine.delayed().size() > TRACKED_MAX) {
-      engine.delayed().remove(this);
+    } else if (expires && engine.delayedReleases().size() > MAX_TRACKED_HOLDS) {
+      engine.delayedReleases().remove(this);
     } else if (grantedMillis > longestMillis) {
       // Repeating the request brings the lease back to Redlock servers that have restarted.
       stepAfter(longestMillis * 1_000_000L / 3);
@@ -120,7 +120,7 @@ final class DelayedRelease {
 
   private void retry() {
     long now = engine.env().nanoTime();
-    long leftNanos = coveredNanos - now;
+    long leftNanos = storeExpiryNanos - now;
     if (leftNanos <= 0) {
       warnIfEarly(now, "the store is unreachable");
       stepAfter(RETRY_NANOS_MAX);
@@ -135,16 +135,16 @@ final class DelayedRelease {
   }
 
   private void release(Consumer<@Nullable Boolean> then) {
-    engine.delayed().remove(this);
-    engine.releaseOrPass(new LeaseEngine.Release(name, owner, retryNanos, then));
+    engine.delayedReleases().remove(this);
+    engine.releaseOrHandOver(new LeaseEngine.Release(name, owner, retryNanos, then));
   }
 
   /** Warns if closing the lock makes the hold end too early or too late. */
   void onClose() {
-    if (!answered && coveredNanos - untilNanos > 0) {
+    if (!confirmed && storeExpiryNanos - untilNanos > 0) {
       LeaseEngine.warnUnreleased(name);
     }
-    warnIfEarly(coveredNanos, "the lock was closed");
+    warnIfEarly(storeExpiryNanos, "the lock was closed");
   }
 
   private void warnIfEarly(long endNanos, String reason) {

@@ -34,12 +34,12 @@ public final class DirectCalls {
   }
 
   /** Frees a lease under which no work ran, so its minimum hold does not apply. */
-  public static void giveBack(Lease lease) {
+  public static void releaseUnused(Lease lease) {
     var unused = lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
   }
 
   /** Returns the executor on which to pass a result on to the application. */
   public static Executor executor(Lease lease) {
-    return lease instanceof HeldLease held ? held.callers() : Runnable::run;
+    return lease instanceof HeldLease held ? held.callerExecutor() : Runnable::run;
   }
 }

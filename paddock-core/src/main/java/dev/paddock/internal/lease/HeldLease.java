@@ -56,22 +56,22 @@ final class HeldLease implements Lease {
   private final long holdAtLeastNanos;
 
   private final ShortLock lock = new ShortLock();
-  private final List<Runnable> callbacks = new ArrayList<>();
+  private final List<Runnable> lossCallbacks = new ArrayList<>();
   private State state = State.HELD;
   private LeaseEvent.@Nullable LossReason lossReason;
   private boolean renewing;
-  private boolean promised;
+  private boolean fullDurationRequired;
   private long holdUntilNanos;
   private long validUntilNanos;
   private long wallSentMillis;
   private long wallValidMillis;
-  private boolean overdue;
-  private boolean renewalUnderWay;
-  private boolean renewedForAsLongAsAsked;
+  private boolean expired;
+  private boolean renewalInProgress;
+  private boolean renewalLimitReached;
   private Environment.@Nullable Timer renewTimer;
   private Environment.@Nullable Timer lossTimer;
-  private @Nullable Runnable watch;
-  private @Nullable CompletableFuture<LeaseOutcome> ending;
+  private @Nullable Runnable cancelWatch;
+  private @Nullable CompletableFuture<LeaseOutcome> releaseResult;
 
   HeldLease(LeaseEngine engine, LeaseEngine.Grant grant, LeaseOptions options) {
     this.engine = engine;
@@ -82,13 +82,14 @@ final class HeldLease implements Lease {
     this.token = engine.identity().tokenBase() + storeToken;
     this.leaseTimeMillis = Limits.millisRoundedUp(options.leaseTime());
     this.marginNanos =
-        Math.min(LeaseTerms.stepMillis(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
+        Math.min(LeaseTerms.clampToStore(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
     this.acquiredNanos = env.nanoTime();
     this.holdAtLeastNanos = options.holdAtLeast().toNanos();
     Duration renewFor = options.holdTimeMax();
     long wantedMillis = LeaseTerms.wantedMillis(options);
-    this.promised = wantedMillis > LeaseTerms.stepMillis(wantedMillis, engine.store());
-    this.renewing = renewFor != null || promised;
+    this.fullDurationRequired =
+        wantedMillis > LeaseTerms.clampToStore(wantedMillis, engine.store());
+    this.renewing = renewFor != null || fullDurationRequired;
     this.holdUntilNanos =
         grant.sentNanos()
             + Math.max(wantedMillis, renewFor == null ? 0 : Limits.millisRoundedUp(renewFor))
@@ -98,7 +99,7 @@ final class HeldLease implements Lease {
     this.wallValidMillis = grant.validMillis();
     Consumer<Lease> onLost = options.onLost();
     if (onLost != null) {
-      callbacks.add(() -> onLost.accept(this));
+      lossCallbacks.add(() -> onLost.accept(this));
     }
   }
 
@@ -107,24 +108,24 @@ final class HeldLease implements Lease {
     lock.lock();
     try {
       if (renewing) {
-        renewTimer = engine.schedule(this::renew, thirdNanos());
+        renewTimer = engine.schedule(this::renew, renewalIntervalNanos());
       }
       armLossTimer();
     } finally {
       lock.unlock();
     }
     if (engine.store() instanceof LossWatch watching) {
-      Runnable ended = watching.watch(name, owner, this::onSignal);
+      Runnable cancel = watching.watch(name, owner, this::onSignal);
       lock.lock();
       try {
         if (state == State.HELD) {
-          watch = ended;
+          cancelWatch = cancel;
           return;
         }
       } finally {
         lock.unlock();
       }
-      ended.run();
+      cancel.run();
     }
   }
 
@@ -139,10 +140,10 @@ final class HeldLease implements Lease {
 
   /** Returns {@link #wantedMillis}, clamped to the range that the store can grant. */
   private long leaseMillis() {
-    return LeaseTerms.stepMillis(wantedMillis(), engine.store());
+    return LeaseTerms.clampToStore(wantedMillis(), engine.store());
   }
 
-  private long thirdNanos() {
+  private long renewalIntervalNanos() {
     return leaseMillis() * 1_000_000L / 3;
   }
 
@@ -156,7 +157,7 @@ final class HeldLease implements Lease {
       if (state != State.HELD) {
         return;
       }
-      if (!isOver() && leftNanos() - marginNanos > 0) {
+      if (!isExpired() && leftNanos() - marginNanos > 0) {
         armLossTimer();
         return;
       }
@@ -170,12 +171,12 @@ final class HeldLease implements Lease {
     if (signal == LossWatch.Signal.LOST) {
       lose(LeaseEvent.LossReason.TAKEN);
     } else {
-      send(asLongAsAsked(), outcome -> {});
+      extendInStore(renewalMillis(), outcome -> {});
     }
   }
 
   /** Returns the length of an automatic extension, capped at the time that the holder requested. */
-  private long asLongAsAsked() {
+  private long renewalMillis() {
     lock.lock();
     try {
       long until = renewing ? holdUntilNanos : validUntilNanos;
@@ -186,19 +187,20 @@ final class HeldLease implements Lease {
   }
 
   /** Returns whether the lease has expired on either clock. Once true, it stays true. */
-  private boolean isOver() {
-    overdue =
-        overdue
+  private boolean isExpired() {
+    expired =
+        expired
             || validUntilNanos - env.nanoTime() <= 0
             || env.wallMillis() - wallSentMillis >= wallValidMillis;
-    return overdue;
+    return expired;
   }
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
-  private boolean isCovered() {
+  private boolean lastsLongEnough() {
     // renewFor is only an upper bound, so it gets more slack than a requested lease time.
     long leaseMillis = leaseMillis();
-    long slackNanos = promised ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
+    long slackNanos =
+        fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
     return holdUntilNanos - validUntilNanos < slackNanos;
   }
 
@@ -206,30 +208,30 @@ final class HeldLease implements Lease {
     lock.lock();
     try {
       renewTimer = null;
-      if (state != State.HELD || renewalUnderWay) {
+      if (state != State.HELD || renewalInProgress) {
         return;
       }
-      if (!isOver() && isCovered()) {
+      if (!isExpired() && lastsLongEnough()) {
         // No more renewal is allowed. The loss timer will report the expiry.
-        renewedForAsLongAsAsked = true;
+        renewalLimitReached = true;
         return;
       }
-      renewalUnderWay = true;
+      renewalInProgress = true;
     } finally {
       lock.unlock();
     }
     long sentNanos = env.nanoTime();
-    send(
-        asLongAsAsked(),
+    extendInStore(
+        renewalMillis(),
         outcome -> {
           lock.lock();
           try {
-            renewalUnderWay = false;
+            renewalInProgress = false;
             if (state == State.HELD) {
               long next =
                   outcome == ExtensionOutcome.EXTENDED
-                      ? thirdNanos() - (env.nanoTime() - sentNanos)
-                      : thirdNanos() / 2;
+                      ? renewalIntervalNanos() - (env.nanoTime() - sentNanos)
+                      : renewalIntervalNanos() / 2;
               renewTimer = engine.schedule(this::renew, next);
             }
           } finally {
@@ -239,11 +241,11 @@ final class HeldLease implements Lease {
   }
 
   /** Sends an extension. The callback runs once, after the reply has been applied. */
-  private void send(long millis, Consumer<ExtensionOutcome> then) {
+  private void extendInStore(long millis, Consumer<ExtensionOutcome> then) {
     boolean held;
     lock.lock();
     try {
-      held = state == State.HELD && !isOver();
+      held = state == State.HELD && !isExpired();
     } finally {
       lock.unlock();
     }
@@ -275,7 +277,7 @@ final class HeldLease implements Lease {
       if (state != State.HELD) {
         return ExtensionOutcome.LOST;
       }
-      if (!lost && !isOver()) {
+      if (!lost && !isExpired()) {
         long until = sentNanos + reply.millis() * 1_000_000L;
         // A reply that arrives out of order must not shorten the lease.
         if (until - validUntilNanos > 0) {
@@ -304,8 +306,8 @@ final class HeldLease implements Lease {
   /** Reports the loss once. A null reason means that the lease has run out of time. */
   void lose(LeaseEvent.@Nullable LossReason reason) {
     LeaseEvent.LossReason why;
-    List<Runnable> told;
-    Runnable ended;
+    List<Runnable> toNotify;
+    Runnable cancel;
     lock.lock();
     try {
       if (state != State.HELD) {
@@ -314,27 +316,27 @@ final class HeldLease implements Lease {
       why =
           reason != null
               ? reason
-              : renewedForAsLongAsAsked
+              : renewalLimitReached
                   ? LeaseEvent.LossReason.HELD_TOO_LONG
                   : LeaseEvent.LossReason.RAN_OUT;
       state = State.LOST;
       lossReason = why;
       engine.forget(this);
       cancelTimers();
-      told = new ArrayList<>(callbacks);
-      callbacks.clear();
-      ended = watch;
-      watch = null;
+      toNotify = new ArrayList<>(lossCallbacks);
+      lossCallbacks.clear();
+      cancel = cancelWatch;
+      cancelWatch = null;
     } finally {
       lock.unlock();
     }
-    if (ended != null) {
-      ended.run();
+    if (cancel != null) {
+      cancel.run();
     }
     if (engine.events().on()) {
       engine.events().emit(new LeaseEvent.Lost(name, token, why));
     }
-    told.forEach(engine::execute);
+    toNotify.forEach(engine::execute);
   }
 
   @Override
@@ -356,7 +358,7 @@ final class HeldLease implements Lease {
   public boolean isValid() {
     lock.lock();
     try {
-      return state != State.ENDED && !isTaken() && !isOver();
+      return state != State.ENDED && !isTaken() && !isExpired();
     } finally {
       lock.unlock();
     }
@@ -370,7 +372,7 @@ final class HeldLease implements Lease {
   public Duration remaining() {
     lock.lock();
     try {
-      if (state == State.ENDED || isTaken() || isOver()) {
+      if (state == State.ENDED || isTaken() || isExpired()) {
         return Duration.ZERO;
       }
       return Duration.ofNanos(leftNanos());
@@ -387,15 +389,15 @@ final class HeldLease implements Lease {
 
   @Override
   public ExtensionOutcome extend() {
-    return outcomeOf(sendExtension());
+    return awaitExtension(sendExtension());
   }
 
   @Override
   public ExtensionOutcome extend(Duration duration) {
-    return outcomeOf(sendExtension(duration));
+    return awaitExtension(sendExtension(duration));
   }
 
-  private ExtensionOutcome outcomeOf(CompletableFuture<ExtensionOutcome> extension) {
+  private ExtensionOutcome awaitExtension(CompletableFuture<ExtensionOutcome> extension) {
     try {
       return extension.get();
     } catch (InterruptedException e) {
@@ -409,35 +411,35 @@ final class HeldLease implements Lease {
 
   @Override
   public CompletableFuture<ExtensionOutcome> extendAsync() {
-    return callers().relay(sendExtension());
+    return callerExecutor().copyOnExecutor(sendExtension());
   }
 
   @Override
   public CompletableFuture<ExtensionOutcome> extendAsync(Duration duration) {
-    return callers().relay(sendExtension(duration));
+    return callerExecutor().copyOnExecutor(sendExtension(duration));
   }
 
-  CallerExecutor callers() {
-    return engine.callers();
+  CallerExecutor callerExecutor() {
+    return engine.callerExecutor();
   }
 
   CompletableFuture<ExtensionOutcome> sendExtension() {
     long wantedMillis = wantedMillis();
-    long leaseMillis = LeaseTerms.stepMillis(wantedMillis, engine.store());
+    long leaseMillis = LeaseTerms.clampToStore(wantedMillis, engine.store());
     if (wantedMillis > leaseMillis) {
       return sendExtension(Duration.ofMillis(wantedMillis));
     }
     CompletableFuture<ExtensionOutcome> result = new CompletableFuture<>();
-    send(leaseMillis, result::complete);
+    extendInStore(leaseMillis, result::complete);
     return result;
   }
 
   CompletableFuture<ExtensionOutcome> sendExtension(Duration duration) {
-    long millis = Limits.millisRoundedUp(LeaseTerms.checked(duration, "duration", 1));
+    long millis = Limits.millisRoundedUp(LeaseTerms.checkDuration(duration, "duration", 1));
     long untilNanos = env.nanoTime() + millis * 1_000_000L;
     CompletableFuture<ExtensionOutcome> result = new CompletableFuture<>();
-    send(
-        LeaseTerms.stepMillis(millis, engine.store()),
+    extendInStore(
+        LeaseTerms.clampToStore(millis, engine.store()),
         outcome -> {
           if (outcome == ExtensionOutcome.EXTENDED) {
             renewUntil(untilNanos);
@@ -455,13 +457,15 @@ final class HeldLease implements Lease {
         return;
       }
       holdUntilNanos = untilNanos;
-      promised = true;
-      if (!isCovered()) {
+      fullDurationRequired = true;
+      if (!lastsLongEnough()) {
         renewing = true;
-        renewedForAsLongAsAsked = false;
-        if (renewTimer == null && !renewalUnderWay) {
+        renewalLimitReached = false;
+        if (renewTimer == null && !renewalInProgress) {
           renewTimer =
-              engine.schedule(this::renew, Math.max(thirdNanos(), leftNanos() - 2 * thirdNanos()));
+              engine.schedule(
+                  this::renew,
+                  Math.max(renewalIntervalNanos(), leftNanos() - 2 * renewalIntervalNanos()));
         }
       }
     } finally {
@@ -482,7 +486,7 @@ final class HeldLease implements Lease {
         return;
       }
       if (state == State.HELD) {
-        callbacks.add(callback);
+        lossCallbacks.add(callback);
         return;
       }
     } finally {
@@ -509,12 +513,13 @@ final class HeldLease implements Lease {
 
   @Override
   public CompletableFuture<LeaseOutcome> releaseAfter(Duration delay) {
-    return callers().relay(sendRelease(delay));
+    return callerExecutor().copyOnExecutor(sendRelease(delay));
   }
 
   CompletableFuture<LeaseOutcome> sendRelease(Duration delay) {
     long now = env.nanoTime();
-    long delayNanos = Math.max(LeaseTerms.checked(delay, "delay", 0).toNanos(), holdLeftNanos(now));
+    long delayNanos =
+        Math.max(LeaseTerms.checkDuration(delay, "delay", 0).toNanos(), holdLeftNanos(now));
     return releaseAt(now, delayNanos);
   }
 
@@ -528,26 +533,26 @@ final class HeldLease implements Lease {
     boolean taken;
     boolean over;
     long leftNanos;
-    Runnable ended;
+    Runnable cancel;
     lock.lock();
     try {
-      if (ending != null) {
-        return ending;
+      if (releaseResult != null) {
+        return releaseResult;
       }
-      ending = result;
+      releaseResult = result;
       taken = isTaken();
-      over = isOver();
+      over = isExpired();
       leftNanos = leftNanos();
       state = State.ENDED;
       cancelTimers();
-      callbacks.clear();
-      ended = watch;
-      watch = null;
+      lossCallbacks.clear();
+      cancel = cancelWatch;
+      cancelWatch = null;
     } finally {
       lock.unlock();
     }
-    if (ended != null) {
-      ended.run();
+    if (cancel != null) {
+      cancel.run();
     }
     if (taken) {
       end(result, LeaseOutcome.LOST, leftNanos);
@@ -562,28 +567,28 @@ final class HeldLease implements Lease {
                           ? LeaseOutcome.UNKNOWN
                           : released
                               ? LeaseOutcome.RELEASED
-                              : hasRunOut() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
+                              : lockAndCheckExpired() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
                   leftNanos);
       // Retry for the lease's longest possible TTL, because etcd restarts the TTL after an outage.
       long retryNanos =
           Math.max(leftNanos, Math.max(delayNanos, holdAtLeastNanos))
-              + engine.gateway().patienceMillis() * 1_000_000L;
+              + engine.gateway().timeoutMillis() * 1_000_000L;
       // Apply the hold even after the local expiry, because the store keeps a lease a bit longer.
       if (delayNanos > 0) {
         new DelayedRelease(
                 engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)
             .step(then);
       } else {
-        engine.releaseOrPass(new LeaseEngine.Release(name, owner, retryNanos, then));
+        engine.releaseOrHandOver(new LeaseEngine.Release(name, owner, retryNanos, then));
       }
     }
     return result;
   }
 
-  private boolean hasRunOut() {
+  private boolean lockAndCheckExpired() {
     lock.lock();
     try {
-      return isOver();
+      return isExpired();
     } finally {
       lock.unlock();
     }
@@ -609,13 +614,13 @@ final class HeldLease implements Lease {
   public Optional<LeaseOutcome> outcome() {
     lock.lock();
     try {
-      if (ending != null) {
-        return Optional.ofNullable(ending.getNow(null));
+      if (releaseResult != null) {
+        return Optional.ofNullable(releaseResult.getNow(null));
       }
       if (isTaken()) {
         return Optional.of(LeaseOutcome.LOST);
       }
-      return isOver() ? Optional.of(LeaseOutcome.EXPIRED) : Optional.empty();
+      return isExpired() ? Optional.of(LeaseOutcome.EXPIRED) : Optional.empty();
     } finally {
       lock.unlock();
     }

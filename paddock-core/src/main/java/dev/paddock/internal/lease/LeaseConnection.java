@@ -34,7 +34,7 @@ public final class LeaseConnection {
       StoreOptions options,
       List<LeaseListener> listeners,
       LeaseIdentity identity,
-      boolean mayBeLate) {
+      boolean startWithoutStore) {
     this.env = env;
     Wording wording = Wording.ofBuild();
     opening =
@@ -45,7 +45,7 @@ public final class LeaseConnection {
               return wording.build(() -> new LeaseEngine(env, store, options, listeners, identity));
             },
             late -> late.store().close());
-    if (mayBeLate) {
+    if (startWithoutStore) {
       opening.nowOrLater("No lease is granted until then.");
     } else {
       opening.now();
@@ -56,19 +56,21 @@ public final class LeaseConnection {
   public LeaseEngine engine(String name) {
     LeaseEngine engine = opening.opened();
     if (engine == null) {
-      throw absence(name);
+      throw notOpenException(name);
     }
     return engine;
   }
 
   /** Runs an operation on the engine, or returns a failed future if the store is not open. */
-  public <T> CompletableFuture<T> ask(
+  public <T> CompletableFuture<T> withEngine(
       String name, Function<LeaseEngine, CompletableFuture<T>> operation) {
     LeaseEngine engine = opening.opened();
-    return engine == null ? CompletableFuture.failedFuture(absence(name)) : operation.apply(engine);
+    return engine == null
+        ? CompletableFuture.failedFuture(notOpenException(name))
+        : operation.apply(engine);
   }
 
-  private PaddockException absence(String name) {
+  private PaddockException notOpenException(String name) {
     String prefix = "can't use the lease " + name + ": ";
     if (opening.isClosed()) {
       return new PaddockClosedException(prefix + "closed before the store was reached");

@@ -47,18 +47,18 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseEngine {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  private static final int NAME_CHARACTERS = 200;
-  private static final long CLEAN_UP_MILLIS = 50;
-  private static final long CLEAN_UP_MILLIS_MAX = 1_000;
+  private static final int MAX_NAME_LENGTH = 200;
+  private static final long MIN_BACKOFF_MILLIS = 50;
+  private static final long MAX_BACKOFF_MILLIS = 1_000;
 
   private final Environment env;
   private final LeaseGateway gateway;
-  private final CallerExecutor callers;
+  private final CallerExecutor callerExecutor;
   private final Deadlines deadlines;
   private final Events<LeaseEvent> events;
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
-  private final Set<DelayedRelease> delayed = ConcurrentHashMap.newKeySet();
+  private final Set<DelayedRelease> delayedReleases = ConcurrentHashMap.newKeySet();
   private final Queue<CleanUp> pausedCleanUps = new ConcurrentLinkedQueue<>();
   private final Queue<SentCleanUp> sentCleanUps = new ConcurrentLinkedQueue<>();
   private final LeaseIdentity identity;
@@ -76,12 +76,12 @@ public final class LeaseEngine {
   record Refusal(long leftMillis) implements Answer {}
 
   /** The arguments of a {@link #release} that has not been sent yet. */
-  record Release(String name, String owner, long forNanos, Consumer<@Nullable Boolean> then) {}
+  record Release(String name, String owner, long retryNanos, Consumer<@Nullable Boolean> then) {}
 
   /** A release that is retried in the background. {@code held} is false after a failed acquire. */
   private record CleanUp(
       String name, String owner, long untilNanos, boolean held, long pauseMillis) {
-    CleanUp after(long millis) {
+    CleanUp withPause(long millis) {
       return new CleanUp(name, owner, untilNanos, held, millis);
     }
   }
@@ -106,29 +106,29 @@ public final class LeaseEngine {
       LeaseIdentity identity) {
     this.identity = identity;
     this.env = env;
-    this.callers = new CallerExecutor(env);
+    this.callerExecutor = new CallerExecutor(env);
     this.events = Events.ofLeases(listeners);
-    Duration patience = store.patience(options.commandTimeout());
-    this.deadlines = new Deadlines(env, patience.toNanos());
+    Duration timeout = store.patience(options.commandTimeout());
+    this.deadlines = new Deadlines(env, timeout.toNanos());
     this.gateway =
         new LeaseGateway(
-            store, deadlines, events, Wording.ofBuild(), Limits.millisRoundedUp(patience));
+            store, deadlines, events, Wording.ofBuild(), Limits.millisRoundedUp(timeout));
   }
 
   Environment env() {
     return env;
   }
 
-  CallerExecutor callers() {
-    return callers;
+  CallerExecutor callerExecutor() {
+    return callerExecutor;
   }
 
   LeaseIdentity identity() {
     return identity;
   }
 
-  Set<DelayedRelease> delayed() {
-    return delayed;
+  Set<DelayedRelease> delayedReleases() {
+    return delayedReleases;
   }
 
   LeaseStore store() {
@@ -177,14 +177,14 @@ public final class LeaseEngine {
     }
   }
 
-  private static String checkedName(String name) {
+  private static String checkName(String name) {
     requireNonNull(name, "name");
     if (name.isEmpty()
-        || name.length() > NAME_CHARACTERS
+        || name.length() > MAX_NAME_LENGTH
         || name.chars().anyMatch(Character::isISOControl)) {
       throw new IllegalArgumentException(
           "the name of a lease must have 1 to "
-              + NAME_CHARACTERS
+              + MAX_NAME_LENGTH
               + " characters and no control characters, is \""
               + StoreKey.of(name)
               + "\"");
@@ -221,7 +221,7 @@ public final class LeaseEngine {
 
   /** Acquires a lease, or returns empty if it is still taken after the wait time. */
   public Optional<Lease> tryAcquire(String name, LeaseOptions options) {
-    Pending pending = begin(name, options);
+    PendingAcquire pending = startAcquire(name, options);
     try {
       return pending.result.get();
     } catch (InterruptedException e) {
@@ -229,12 +229,12 @@ public final class LeaseEngine {
       pending.abandon();
       throw new PaddockInterruptedException("interrupted while waiting for the lease " + name, e);
     } catch (ExecutionException e) {
-      throw fresh(e.getCause());
+      throw withCallerStack(e.getCause());
     }
   }
 
   /** Recreates an asynchronous failure, so that it has the caller's stack trace. */
-  private static RuntimeException fresh(@Nullable Throwable error) {
+  private static RuntimeException withCallerStack(@Nullable Throwable error) {
     if (error instanceof StoreException e) {
       return new StoreException(String.valueOf(e.getMessage()), e, e.mayHaveHappened());
     }
@@ -256,28 +256,29 @@ public final class LeaseEngine {
    * Acquires a lease for an asynchronous caller, who stops the wait by completing its future in any
    * way. A failure to acquire fails that future.
    *
-   * @param taker receives the result on the executor, and returns false to have the lease released
+   * @param receiver receives the result on the executor, and returns false to have the lease
+   *     released
    */
   void acquireFor(
       CompletableFuture<?> caller,
       String name,
       LeaseOptions options,
-      Predicate<Optional<Lease>> taker) {
-    Pending pending = begin(name, options);
+      Predicate<Optional<Lease>> receiver) {
+    PendingAcquire pending = startAcquire(name, options);
     var unusedAnswer =
         pending.result.whenCompleteAsync(
             (lease, error) -> {
               if (error != null) {
                 caller.completeExceptionally(error);
-              } else if (caller.isDone() || !taker.test(lease)) {
-                lease.ifPresent(DirectCalls::giveBack);
+              } else if (caller.isDone() || !receiver.test(lease)) {
+                lease.ifPresent(DirectCalls::releaseUnused);
               }
             },
-            callers);
+            callerExecutor);
     var unusedEnd = caller.whenComplete((value, error) -> pending.stopWaiting());
   }
 
-  private static final class Pending {
+  private static final class PendingAcquire {
     final Result result = new Result();
     private @Nullable LeaseQueue queue;
     private LeaseQueue.@Nullable LeaseWaiter waiter;
@@ -294,19 +295,19 @@ public final class LeaseEngine {
     /** Cancels the wait, and releases the lease even if it has already been granted. */
     void abandon() {
       if (!stopWaiting() && !result.isCompletedExceptionally()) {
-        result.join().ifPresent(DirectCalls::giveBack);
+        result.join().ifPresent(DirectCalls::releaseUnused);
       }
     }
   }
 
-  private Pending begin(String name, LeaseOptions options) {
-    checkedName(name);
+  private PendingAcquire startAcquire(String name, LeaseOptions options) {
+    checkName(name);
     checkOptions(options);
     if (isClosed()) {
       throw new PaddockClosedException("closed: can't acquire the lease " + name);
     }
     long startNanos = env.nanoTime();
-    Pending pending = new Pending();
+    PendingAcquire pending = new PendingAcquire();
     if (options.waitTime().isZero()) {
       attemptOnce(name, options, pending.result);
     } else {
@@ -328,7 +329,7 @@ public final class LeaseEngine {
       answered.whenComplete(
           (lease, error) -> {
             if (error == null) {
-              tell(name, startNanos, lease);
+              emitAcquireEvent(name, startNanos, lease);
             }
           });
     }
@@ -349,7 +350,7 @@ public final class LeaseEngine {
           } else if (answer instanceof Grant grant) {
             HeldLease lease = hold(grant, options);
             if (!result.complete(Optional.of(lease))) {
-              DirectCalls.giveBack(lease);
+              DirectCalls.releaseUnused(lease);
             }
           } else {
             mayHaveReleased.thenAccept(
@@ -372,7 +373,10 @@ public final class LeaseEngine {
   private CompletionStage<Boolean> flushCleanUps(String name) {
     // Iterates over a copy, because a release that fails immediately joins the queue again.
     if (!pausedCleanUps.isEmpty()) {
-      pausedCleanUps.stream().filter(c -> c.name().equals(name)).toList().forEach(this::resume);
+      pausedCleanUps.stream()
+          .filter(c -> c.name().equals(name))
+          .toList()
+          .forEach(this::resumeCleanUp);
     }
     CompletionStage<Boolean> any = CompletableFuture.completedFuture(false);
     for (SentCleanUp sent : sentCleanUps) {
@@ -383,7 +387,7 @@ public final class LeaseEngine {
     return any;
   }
 
-  private void tell(String name, long startNanos, Optional<Lease> lease) {
+  private void emitAcquireEvent(String name, long startNanos, Optional<Lease> lease) {
     Duration waited = Duration.ofNanos(env.nanoTime() - startNanos);
     events.emit(
         lease.isPresent()
@@ -424,7 +428,7 @@ public final class LeaseEngine {
       @Nullable Long contestedSinceNanos,
       StoreCallback<Answer> answer) {
     String owner = newOwner();
-    long leaseMillis = LeaseTerms.stepMillis(LeaseTerms.wantedMillis(options), store());
+    long leaseMillis = LeaseTerms.clampToStore(LeaseTerms.wantedMillis(options), store());
     long sentNanos = env.nanoTime();
     long sentWallMillis = env.wallMillis();
     LeaseRequest request =
@@ -432,7 +436,7 @@ public final class LeaseEngine {
             name,
             owner,
             leaseMillis,
-            gateway.patienceMillis(),
+            gateway.timeoutMillis(),
             waiting,
             identity.holder(),
             predecessor == null ? "" : predecessor.owner());
@@ -442,7 +446,7 @@ public final class LeaseEngine {
         () -> store().acquire(request),
         (reply, error) -> {
           if (predecessor != null) {
-            settle(predecessor, reply);
+            completeHandover(predecessor, reply);
           }
           if (error != null) {
             if (error.mayHaveHappened()) {
@@ -451,13 +455,13 @@ public final class LeaseEngine {
             answer.accept(null, error);
           } else if (reply != null && reply.contested()) {
             long since = contestedSinceNanos == null ? env.nanoTime() : contestedSinceNanos;
-            if (env.nanoTime() - since < gateway.patienceMillis() * 1_000_000L) {
+            if (env.nanoTime() - since < gateway.timeoutMillis() * 1_000_000L) {
               attempt(name, options, waiting, null, since, answer);
             } else {
               failAcquire(name, "kept meeting other requests, and nobody got it", answer);
             }
           } else if (reply != null) {
-            judge(request, reply, sentNanos, sentWallMillis, answer);
+            handleReply(request, reply, sentNanos, sentWallMillis, answer);
           }
         },
         late -> {
@@ -468,9 +472,9 @@ public final class LeaseEngine {
   }
 
   /** Completes the release that a handover included. The reply is null if the request failed. */
-  private void settle(Release predecessor, @Nullable LeaseReply reply) {
+  private void completeHandover(Release predecessor, @Nullable LeaseReply reply) {
     if (reply == null) {
-      long untilNanos = env.nanoTime() + predecessor.forNanos();
+      long untilNanos = env.nanoTime() + predecessor.retryNanos();
       cleanUp(new CleanUp(predecessor.name(), predecessor.owner(), untilNanos, true, 0));
       predecessor.then().accept(null);
     } else if (reply.handedOver()) {
@@ -480,7 +484,7 @@ public final class LeaseEngine {
     }
   }
 
-  private void judge(
+  private void handleReply(
       LeaseRequest request,
       LeaseReply reply,
       long sentNanos,
@@ -489,14 +493,14 @@ public final class LeaseEngine {
     switch (reply.status()) {
       case GRANTED -> {
         long validMillis = reply.millis();
-        boolean over =
+        boolean expired =
             env.nanoTime() - sentNanos >= validMillis * 1_000_000L
                 || env.wallMillis() - sentWallMillis >= validMillis;
-        if (over || isClosed()) {
+        if (expired || isClosed()) {
           cleanUp(request.name(), request.owner(), request.leaseMillis());
           failAcquire(
               request.name(),
-              over
+              expired
                   ? "was granted too late to be valid: leaseTime is too short for a store or a"
                       + " process this slow"
                   : "was granted after the lock was closed",
@@ -556,19 +560,19 @@ public final class LeaseEngine {
    * @param retryNanos how long the store may still have the lease
    * @param then receives whether the store had the lease, or null if that is unknown
    */
-  void release(String name, String owner, long forNanos, Consumer<@Nullable Boolean> then) {
+  void release(String name, String owner, long retryNanos, Consumer<@Nullable Boolean> then) {
     if (isClosed()) {
       then.accept(null);
       return;
     }
-    long untilNanos = env.nanoTime() + forNanos;
+    long untilNanos = env.nanoTime() + retryNanos;
     gateway.<Boolean>call(
         "RELEASE",
         name,
         () -> store().release(name, owner),
         (released, error) -> {
           if (error != null) {
-            cleanUp(new CleanUp(name, owner, untilNanos, true, CLEAN_UP_MILLIS));
+            cleanUp(new CleanUp(name, owner, untilNanos, true, MIN_BACKOFF_MILLIS));
           }
           then.accept(released);
         },
@@ -576,11 +580,11 @@ public final class LeaseEngine {
   }
 
   void send(Release release) {
-    release(release.name(), release.owner(), release.forNanos(), release.then());
+    release(release.name(), release.owner(), release.retryNanos(), release.then());
   }
 
   /** Releases a lease, or passes it to a waiter in this process. */
-  void releaseOrPass(Release release) {
+  void releaseOrHandOver(Release release) {
     LeaseQueue queue = queues.get(release.name());
     if (queue != null && store().inOrder()) {
       queue.release(release);
@@ -591,7 +595,7 @@ public final class LeaseEngine {
 
   /** Releases the lease that a failed attempt may have created. */
   private void cleanUp(String name, String owner, long leaseMillis) {
-    long untilNanos = env.nanoTime() + (leaseMillis + gateway.patienceMillis()) * 1_000_000L;
+    long untilNanos = env.nanoTime() + (leaseMillis + gateway.timeoutMillis()) * 1_000_000L;
     cleanUp(new CleanUp(name, owner, untilNanos, false, 0));
   }
 
@@ -604,16 +608,16 @@ public final class LeaseEngine {
       if (task.held()) {
         warnUnreleased(task.name());
       }
-      cleanedUp(task.name(), task.owner(), null);
+      emitCleanedUp(task.name(), task.owner(), null);
     } else if (task.pauseMillis() == 0) {
       sendCleanUp(task);
     } else {
       pausedCleanUps.add(task);
-      schedule(() -> resume(task), task.pauseMillis() * 1_000_000L);
+      schedule(() -> resumeCleanUp(task), task.pauseMillis() * 1_000_000L);
     }
   }
 
-  private void resume(CleanUp task) {
+  private void resumeCleanUp(CleanUp task) {
     if (pausedCleanUps.remove(task)) {
       if (isClosed()) {
         cleanUp(task);
@@ -632,11 +636,12 @@ public final class LeaseEngine {
         () -> store().release(task.name(), task.owner()),
         (released, error) -> {
           if (error == null) {
-            cleanedUp(task.name(), task.owner(), released);
+            emitCleanedUp(task.name(), task.owner(), released);
           } else {
-            long millis = Math.max(CLEAN_UP_MILLIS, task.pauseMillis());
+            long millis = Math.max(MIN_BACKOFF_MILLIS, task.pauseMillis());
             cleanUp(
-                task.after(Math.min(CLEAN_UP_MILLIS_MAX, millis + (long) (millis * randomUnit()))));
+                task.withPause(
+                    Math.min(MAX_BACKOFF_MILLIS, millis + (long) (millis * randomUnit()))));
           }
           sentCleanUps.remove(sent);
           sent.mayHaveReleased().complete(!Boolean.FALSE.equals(released));
@@ -661,14 +666,14 @@ public final class LeaseEngine {
     }
   }
 
-  private void cleanedUp(String name, String owner, @Nullable Boolean released) {
+  private void emitCleanedUp(String name, String owner, @Nullable Boolean released) {
     if (events.on()) {
       events.emit(new LeaseEvent.CleanedUp(name, owner, released));
     }
   }
 
   public CompletableFuture<LeaseInspection> inspect(String name) {
-    checkedName(name);
+    checkName(name);
     CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
     if (isClosed()) {
       result.completeExceptionally(
@@ -687,7 +692,7 @@ public final class LeaseEngine {
           }
         },
         null);
-    return callers.relay(result);
+    return callerExecutor.copyOnExecutor(result);
   }
 
   /** Fails all waiters, notifies all holders, and closes the store and environment. Idempotent. */
@@ -700,8 +705,8 @@ public final class LeaseEngine {
     held.stream()
         .sorted(Comparator.comparingLong(HeldLease::fencingToken))
         .forEach(lease -> lease.lose(LeaseEvent.LossReason.CLOSED));
-    delayed.forEach(DelayedRelease::onClose);
-    pausedCleanUps.forEach(this::resume);
+    delayedReleases.forEach(DelayedRelease::onClose);
+    pausedCleanUps.forEach(this::resumeCleanUp);
     deadlines.expireAll();
     store().close();
     env.close();

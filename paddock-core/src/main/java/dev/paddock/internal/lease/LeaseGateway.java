@@ -27,27 +27,27 @@ final class LeaseGateway {
   private final Deadlines deadlines;
   private final Events<LeaseEvent> events;
   private final Wording wording;
-  private final long patienceMillis;
+  private final long timeoutMillis;
 
   LeaseGateway(
       LeaseStore store,
       Deadlines deadlines,
       Events<LeaseEvent> events,
       Wording wording,
-      long patienceMillis) {
+      long timeoutMillis) {
     this.store = store;
     this.deadlines = deadlines;
     this.events = events;
     this.wording = wording;
-    this.patienceMillis = patienceMillis;
+    this.timeoutMillis = timeoutMillis;
   }
 
   LeaseStore store() {
     return store;
   }
 
-  long patienceMillis() {
-    return patienceMillis;
+  long timeoutMillis() {
+    return timeoutMillis;
   }
 
   /** Sends an operation. A reply that arrives after the deadline goes to {@code onLateReply}. */
@@ -55,9 +55,9 @@ final class LeaseGateway {
       String operation,
       String name,
       Supplier<CompletionStage<T>> send,
-      StoreCallback<T> answer,
-      @Nullable Consumer<T> late) {
-    Operation<T> sent = new Operation<>(operation, name, answer, late);
+      StoreCallback<T> callback,
+      @Nullable Consumer<T> onLateReply) {
+    Operation<T> sent = new Operation<>(operation, name, callback, onLateReply);
     CompletionStage<T> stage;
     try {
       deadlines.start(name, sent);
@@ -74,14 +74,18 @@ final class LeaseGateway {
       implements BiConsumer<T, @Nullable Throwable> {
     private final String operation;
     private final String name;
-    private final StoreCallback<T> answer;
-    private final @Nullable Consumer<T> late;
+    private final StoreCallback<T> callback;
+    private final @Nullable Consumer<T> onLateReply;
 
-    Operation(String operation, String name, StoreCallback<T> answer, @Nullable Consumer<T> late) {
+    Operation(
+        String operation,
+        String name,
+        StoreCallback<T> callback,
+        @Nullable Consumer<T> onLateReply) {
       this.operation = operation;
       this.name = name;
-      this.answer = answer;
-      this.late = late;
+      this.callback = callback;
+      this.onLateReply = onLateReply;
     }
 
     @Override
@@ -89,13 +93,13 @@ final class LeaseGateway {
       fail(
           operation,
           name,
-          answer,
+          callback,
           new StoreException(
               operation
                   + " of the lease "
                   + name
                   + " had no answer within "
-                  + patienceMillis
+                  + timeoutMillis
                   + " ms: the store is slow or unreachable, or "
                   + wording.reword("commandTimeout is too short"),
               null,
@@ -105,22 +109,22 @@ final class LeaseGateway {
     @Override
     public void accept(@Nullable T reply, @Nullable Throwable error) {
       if (!finish()) {
-        if (reply != null && late != null) {
-          late.accept(reply);
+        if (reply != null && onLateReply != null) {
+          onLateReply.accept(reply);
         }
       } else if (error == null) {
-        answer.accept(reply, null);
+        callback.accept(reply, null);
       } else {
-        fail(operation, name, answer, asStoreException(operation, name, error));
+        fail(operation, name, callback, asStoreException(operation, name, error));
       }
     }
   }
 
-  <T> void fail(String operation, String name, StoreCallback<T> answer, StoreException error) {
+  <T> void fail(String operation, String name, StoreCallback<T> callback, StoreException error) {
     if (events.on()) {
       events.emit(new LeaseEvent.StoreFailed(name, operation, error));
     }
-    answer.accept(null, error);
+    callback.accept(null, error);
   }
 
   private static StoreException asStoreException(String operation, String name, Throwable error) {

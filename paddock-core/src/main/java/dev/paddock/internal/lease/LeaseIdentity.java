@@ -19,7 +19,7 @@ import java.nio.file.Path;
 public record LeaseIdentity(String holder, long tokenBase) {
   /** Returns {@code host:pid} of this process. */
   public static String hostAndPid() {
-    return Local.LABEL;
+    return DefaultLabel.LABEL;
   }
 
   /** Converts the store's tokens to those that holders see. */
@@ -39,7 +39,7 @@ public record LeaseIdentity(String holder, long tokenBase) {
         node.holder());
   }
 
-  private static final class Local {
+  private static final class DefaultLabel {
     static final String LABEL = host() + ":" + ProcessHandle.current().pid();
 
     private static String host() {

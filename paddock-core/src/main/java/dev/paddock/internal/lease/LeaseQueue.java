@@ -38,28 +38,28 @@ final class LeaseQueue {
    * that wake a blocked thread or continue on the executor.
    */
   private static final long POLL_MILLIS = 1_000;
-  private static final long BLIND_POLL_MILLIS = 50;
+  private static final long UNSUBSCRIBED_POLL_MILLIS = 50;
   private static final long JITTER_MILLIS = 5;
-  private static final int PASSES = 2;
-  private static final long SLICE_NANOS = 10_000_000L;
+  private static final int HANDOVERS_PER_TURN = 2;
+  private static final long TIME_SLICE_NANOS = 10_000_000L;
   private static final long LINGER_NANOS = 100_000_000L;
 
   private final LeaseEngine engine;
   private final String name;
-  private final Serial turns;
+  private final Serial serial;
   private final ArrayDeque<LeaseWaiter> waiters = new ArrayDeque<>();
-  private @Nullable LeaseWaiter attemptFor;
+  private @Nullable LeaseWaiter requestingWaiter;
   private boolean othersAnnounced;
-  private boolean again;
-  private int passes;
-  private boolean passing;
+  private boolean retryImmediately;
+  private int handovers;
+  private boolean handingOver;
   private long sliceStartNanos;
   private boolean waitedForTurn = true;
   private @Nullable HeldLease localHolder;
-  private Environment.@Nullable Timer linger;
+  private Environment.@Nullable Timer lingerTimer;
   private @Nullable HintSubscription subscription;
-  private boolean hinted;
-  private Environment.@Nullable Timer poll;
+  private boolean subscribed;
+  private Environment.@Nullable Timer pollTimer;
   private @Nullable StoreException lastError;
 
   /** The reference count. It changes only inside atomic updates of the engine's queue map. */
@@ -68,7 +68,7 @@ final class LeaseQueue {
   LeaseQueue(LeaseEngine engine, String name) {
     this.engine = engine;
     this.name = name;
-    this.turns = new Serial(engine::onFailure);
+    this.serial = new Serial(engine::onFailure);
   }
 
   String name() {
@@ -76,21 +76,21 @@ final class LeaseQueue {
   }
 
   void add(LeaseWaiter waiter) {
-    turns.execute(
+    serial.execute(
         () -> {
           if (engine.isClosed()) {
-            waiter.fail(closed());
+            waiter.fail(closedException());
             engine.leave(this);
             return;
           }
           waiters.add(waiter);
           waiter.timer =
               engine.schedule(
-                  () -> turns.execute(() -> onTimeUp(waiter)),
+                  () -> serial.execute(() -> onTimeout(waiter)),
                   Limits.millisRoundedUp(waiter.options.waitTime()) * 1_000_000L);
-          if (attemptFor == null && waiters.size() == 1) {
-            if (localHolder != null && localHolder.isValid() && hinted) {
-              schedule(localHolder.remaining().toMillis());
+          if (requestingWaiter == null && waiters.size() == 1) {
+            if (localHolder != null && localHolder.isValid() && subscribed) {
+              schedulePoll(localHolder.remaining().toMillis());
             } else {
               attempt();
             }
@@ -100,33 +100,33 @@ final class LeaseQueue {
 
   /** Removes a waiter that was cancelled or interrupted. */
   void remove(LeaseWaiter waiter) {
-    turns.execute(
+    serial.execute(
         () -> {
           if (waiters.contains(waiter)) {
-            leave(waiter);
-            rest();
+            dequeue(waiter);
+            stopIfIdle();
           }
         });
   }
 
   /** Fails all waiters. */
   void close() {
-    turns.execute(
+    serial.execute(
         () -> {
           while (!waiters.isEmpty()) {
             LeaseWaiter waiter = waiters.getFirst();
-            leave(waiter);
-            waiter.fail(closed());
+            dequeue(waiter);
+            waiter.fail(closedException());
           }
-          rest();
+          stopIfIdle();
         });
   }
 
-  private PaddockClosedException closed() {
+  private PaddockClosedException closedException() {
     return new PaddockClosedException("closed while waiting for the lease " + name);
   }
 
-  private void leave(LeaseWaiter waiter) {
+  private void dequeue(LeaseWaiter waiter) {
     waiters.remove(waiter);
     if (waiter.timer != null) {
       waiter.timer.cancel();
@@ -135,30 +135,30 @@ final class LeaseQueue {
   }
 
   /** Stops polling and unsubscribes if no waiters are left. */
-  private void rest() {
+  private void stopIfIdle() {
     if (!waiters.isEmpty()) {
       return;
     }
-    again = false;
+    retryImmediately = false;
     cancelPoll();
-    if (subscription != null && (linger == null || engine.isClosed())) {
+    if (subscription != null && (lingerTimer == null || engine.isClosed())) {
       subscription.close();
       subscription = null;
-      hinted = false;
+      subscribed = false;
     }
   }
 
   /** Keeps the queue and its subscription for callers that come back soon. */
   private void linger() {
-    if (linger == null && subscription != null && !waiters.isEmpty()) {
+    if (lingerTimer == null && subscription != null && !waiters.isEmpty()) {
       engine.retain(this);
-      linger = engine.schedule(() -> turns.execute(this::onLingerEnd), LINGER_NANOS);
+      lingerTimer = engine.schedule(() -> serial.execute(this::onLingerEnd), LINGER_NANOS);
     }
   }
 
   private void onLingerEnd() {
-    linger = null;
-    rest();
+    lingerTimer = null;
+    stopIfIdle();
     engine.leave(this);
   }
 
@@ -170,23 +170,23 @@ final class LeaseQueue {
     cancelPoll();
     LeaseWaiter head = waiters.peekFirst();
     if (head == null) {
-      rest();
+      stopIfIdle();
       return;
     }
-    again = false;
-    attemptFor = head;
+    retryImmediately = false;
+    requestingWaiter = head;
     othersAnnounced = waiters.size() > 1;
     engine.attempt(
         name,
         head.options,
         othersAnnounced ? LeaseRequest.Waiting.OTHERS : LeaseRequest.Waiting.REQUESTER,
         predecessor,
-        (answer, error) -> turns.execute(() -> onAnswer(head, answer, error)));
+        (answer, error) -> serial.execute(() -> onAnswer(head, answer, error)));
   }
 
   private void onAnswer(
       LeaseWaiter waiter, LeaseEngine.@Nullable Answer answer, @Nullable StoreException error) {
-    attemptFor = null;
+    requestingWaiter = null;
     lastError = error;
     long leftMillis;
     if (answer instanceof LeaseEngine.Grant grant) {
@@ -196,39 +196,39 @@ final class LeaseQueue {
         linger();
       }
       if (waiters.contains(waiter)) {
-        leave(waiter);
+        dequeue(waiter);
       }
       if (!waiter.offer(lease)) {
-        DirectCalls.giveBack(lease);
+        DirectCalls.releaseUnused(lease);
       }
       leftMillis = grant.validMillis();
       // Start a new time slice only if this process waited its turn instead of overtaking.
-      if (waitedForTurn && !passing) {
-        passes = 0;
+      if (waitedForTurn && !handingOver) {
+        handovers = 0;
         sliceStartNanos = engine.env().nanoTime();
       } else {
-        passes++;
+        handovers++;
       }
       waitedForTurn = false;
       // Without a subscription, no extra attempt is needed, because subscribing triggers one.
-      again = !othersAnnounced && subscription != null && localHolder == null;
+      retryImmediately = !othersAnnounced && subscription != null && localHolder == null;
     } else {
       othersAnnounced = error == null;
       // Retry after a failed handover, because its cleanup may free the lock without notification.
-      again |= passing && error != null;
-      if (waiter.timeUp && waiters.contains(waiter)) {
+      retryImmediately |= handingOver && error != null;
+      if (waiter.timedOut && waiters.contains(waiter)) {
         giveUp(waiter);
       }
       leftMillis = answer instanceof LeaseEngine.Refusal refusal ? refusal.leftMillis() : 0;
     }
-    passing = false;
+    handingOver = false;
     if (waiters.isEmpty()) {
-      rest();
-    } else if (again) {
+      stopIfIdle();
+    } else if (retryImmediately) {
       attempt();
     } else {
       subscribe();
-      schedule(leftMillis);
+      schedulePoll(leftMillis);
     }
   }
 
@@ -236,98 +236,102 @@ final class LeaseQueue {
     if (subscription != null) {
       return;
     }
-    HintSubscription made = engine.store().subscribe(name, () -> turns.execute(this::onHint));
-    subscription = made;
-    made.ready()
+    HintSubscription created =
+        engine.store().subscribe(name, () -> serial.execute(this::onNotification));
+    subscription = created;
+    created
+        .ready()
         .whenComplete(
             (ready, error) ->
-                turns.execute(
+                serial.execute(
                     () -> {
-                      if (subscription == made && Boolean.TRUE.equals(ready)) {
-                        hinted = true;
-                        onHint();
+                      if (subscription == created && Boolean.TRUE.equals(ready)) {
+                        subscribed = true;
+                        onNotification();
                       }
                     }));
   }
 
   /** Releases a local holder's lease, or hands it to the next waiter. */
   void release(LeaseEngine.Release release) {
-    turns.execute(() -> onRelease(release));
+    serial.execute(() -> onRelease(release));
   }
 
   private void onRelease(LeaseEngine.Release release) {
     localHolder = null;
-    if (attemptFor != null || waiters.isEmpty() || engine.isClosed()) {
+    if (requestingWaiter != null || waiters.isEmpty() || engine.isClosed()) {
       engine.send(release);
-    } else if (passes >= PASSES && engine.env().nanoTime() - sliceStartNanos >= SLICE_NANOS) {
+    } else if (handovers >= HANDOVERS_PER_TURN
+        && engine.env().nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
       if (!othersAnnounced) {
         attempt();
       }
       engine.send(release);
     } else if (engine.store().handsOver()) {
-      passing = true;
+      handingOver = true;
       attempt(release);
     } else {
       engine.send(release);
       if (waiters.size() > 1) {
-        passing = true;
+        handingOver = true;
         attempt();
       }
     }
   }
 
-  private void onHint() {
+  private void onNotification() {
     waitedForTurn |= !waiters.isEmpty();
-    if (attemptFor != null) {
-      again = true;
+    if (requestingWaiter != null) {
+      retryImmediately = true;
     } else if (!waiters.isEmpty()) {
       attempt();
     }
   }
 
   /** Schedules the next poll, at the latest for when the holder's lease expires. */
-  private void schedule(long leftMillis) {
-    if (attemptFor != null) {
+  private void schedulePoll(long leftMillis) {
+    if (requestingWaiter != null) {
       return;
     }
     cancelPoll();
     long limit =
-        hinted
+        subscribed
             ? POLL_MILLIS + (long) (POLL_MILLIS * engine.randomUnit() / 2)
-            : BLIND_POLL_MILLIS + (long) (2 * BLIND_POLL_MILLIS * engine.randomUnit());
+            : UNSUBSCRIBED_POLL_MILLIS
+                + (long) (2 * UNSUBSCRIBED_POLL_MILLIS * engine.randomUnit());
     long millis =
         leftMillis <= 0
             ? limit
             : Math.min(limit, leftMillis + (long) (JITTER_MILLIS * engine.randomUnit()));
-    poll = engine.schedule(() -> turns.execute(this::onPoll), millis * 1_000_000L);
+    pollTimer = engine.schedule(() -> serial.execute(this::onPoll), millis * 1_000_000L);
   }
 
   private void onPoll() {
     waitedForTurn = true;
-    if (attemptFor == null) {
+    if (requestingWaiter == null) {
       attempt();
     }
   }
 
   private void cancelPoll() {
-    if (poll != null) {
-      poll.cancel();
-      poll = null;
+    if (pollTimer != null) {
+      pollTimer.cancel();
+      pollTimer = null;
     }
   }
 
-  private void onTimeUp(LeaseWaiter waiter) {
-    if (attemptFor == waiter) {
+  private void onTimeout(LeaseWaiter waiter) {
+    if (requestingWaiter == waiter) {
       // Let the attempt in progress finish, since it may still succeed.
-      waiter.timeUp = true;
+      waiter.timedOut = true;
     } else if (waiters.contains(waiter)) {
       giveUp(waiter);
-      rest();
+      stopIfIdle();
     }
   }
 
   private void giveUp(LeaseWaiter waiter) {
-    leave(waiter);
+    dequeue(waiter);
     if (lastError != null) {
       waiter.fail(lastError);
     } else {
@@ -339,7 +343,7 @@ final class LeaseQueue {
     final LeaseOptions options;
     final LeaseEngine.Result result;
     Environment.@Nullable Timer timer;
-    boolean timeUp;
+    boolean timedOut;
 
     LeaseWaiter(LeaseOptions options, LeaseEngine.Result result) {
       this.options = options;

@@ -13,14 +13,14 @@ import java.time.Duration;
 
 /** Fits the durations of {@link LeaseOptions} to the limits of a store. */
 public final class LeaseTerms {
-  private static final Duration LONGEST = Duration.ofDays(365);
+  private static final Duration MAX_DURATION = Duration.ofDays(365);
 
   private LeaseTerms() {}
 
   /** Checks a duration that may span many renewals. */
-  public static Duration checked(Duration value, String option, long minMillis) {
+  public static Duration checkDuration(Duration value, String option, long minMillis) {
     requireNonNull(value, option);
-    if (value.compareTo(Duration.ofMillis(minMillis)) < 0 || value.compareTo(LONGEST) > 0) {
+    if (value.compareTo(Duration.ofMillis(minMillis)) < 0 || value.compareTo(MAX_DURATION) > 0) {
       throw new IllegalArgumentException(
           option + " must be between " + minMillis + " ms and 365 days, is " + value);
     }
@@ -34,7 +34,7 @@ public final class LeaseTerms {
   }
 
   /** Clamps a duration to the range that the store can grant in one request. */
-  static long stepMillis(long wantedMillis, LeaseStore store) {
+  static long clampToStore(long wantedMillis, LeaseStore store) {
     return Math.max(
         store.leaseTimeMin().toMillis(), Math.min(wantedMillis, store.leaseTimeMax().toMillis()));
   }

@@ -36,7 +36,7 @@ public final class LeasedWork {
   public <T, X extends Exception> LeaseRun<T> run(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
     Optional<Lease> acquired = engine.tryAcquire(name, options);
-    return acquired.isEmpty() ? LeaseRun.skipped() : runUnder(acquired.get(), options, work);
+    return acquired.isEmpty() ? LeaseRun.skipped() : runWithLease(acquired.get(), options, work);
   }
 
   /** Runs the work, or throws if the lease is still taken after the wait time. */
@@ -45,12 +45,12 @@ public final class LeasedWork {
     long startNanos = engine.env().nanoTime();
     Optional<Lease> acquired = engine.tryAcquire(name, options);
     if (acquired.isEmpty()) {
-      throw timedOut(name, startNanos);
+      throw timeoutException(name, startNanos);
     }
-    return runUnder(acquired.get(), options, work);
+    return runWithLease(acquired.get(), options, work);
   }
 
-  private LeaseTimeoutException timedOut(String name, long startNanos) {
+  private LeaseTimeoutException timeoutException(String name, long startNanos) {
     Duration waited = Duration.ofNanos(engine.env().nanoTime() - startNanos);
     return new LeaseTimeoutException(
         "another owner holds the lease "
@@ -61,7 +61,7 @@ public final class LeasedWork {
         waited);
   }
 
-  private <T, X extends Exception> LeaseRun<T> runUnder(
+  private <T, X extends Exception> LeaseRun<T> runWithLease(
       Lease lease, LeaseOptions options, LeaseWork<T, X> work) throws X {
     LossInterrupter interrupter = LossInterrupter.begin(lease, options.isInterruptOnLoss());
     if (options.isInterruptOnLoss()) {
@@ -85,7 +85,7 @@ public final class LeasedWork {
       String name,
       LeaseOptions options,
       Function<Lease, ? extends CompletionStage<T>> work,
-      boolean must) {
+      boolean failWhenHeld) {
     long startNanos = engine.env().nanoTime();
     CompletableFuture<LeaseRun<T>> result = new CompletableFuture<>();
     engine.acquireFor(
@@ -94,9 +94,9 @@ public final class LeasedWork {
         options,
         acquired -> {
           if (acquired.isPresent()) {
-            runUnder(acquired.get(), options, work, result);
-          } else if (must) {
-            result.completeExceptionally(timedOut(name, startNanos));
+            runWithLease(acquired.get(), options, work, result);
+          } else if (failWhenHeld) {
+            result.completeExceptionally(timeoutException(name, startNanos));
           } else {
             result.complete(LeaseRun.skipped());
           }
@@ -105,7 +105,7 @@ public final class LeasedWork {
     return result;
   }
 
-  private <T> void runUnder(
+  private <T> void runWithLease(
       Lease lease,
       LeaseOptions options,
       Function<Lease, ? extends CompletionStage<T>> work,
@@ -115,7 +115,7 @@ public final class LeasedWork {
     try {
       stage = requireNonNull(scope.run(work::apply), "the work's stage");
     } catch (RuntimeException | Error e) {
-      after(scope, outcome -> result.completeExceptionally(e));
+      releaseThen(scope, outcome -> result.completeExceptionally(e));
       if (e instanceof Error fatal) {
         throw fatal;
       }
@@ -126,7 +126,7 @@ public final class LeasedWork {
     }
     stage.whenComplete(
         (value, error) ->
-            after(
+            releaseThen(
                 scope,
                 outcome -> {
                   if (error == null) {
@@ -138,8 +138,8 @@ public final class LeasedWork {
   }
 
   /** Releases the lease, then runs the callback on the executor. */
-  private void after(WorkScope scope, Consumer<LeaseOutcome> then) {
+  private void releaseThen(WorkScope scope, Consumer<LeaseOutcome> then) {
     CompletionStage<LeaseOutcome> ending = scope.end();
-    ending.thenAcceptAsync(then, engine.callers());
+    ending.thenAcceptAsync(then, engine.callerExecutor());
   }
 }

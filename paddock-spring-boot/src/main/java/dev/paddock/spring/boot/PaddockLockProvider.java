@@ -14,8 +14,8 @@ import dev.paddock.spring.boot.internal.lock.LeasedMethod;
 import dev.paddock.spring.boot.internal.lock.LeasedScopes;
 import dev.paddock.spring.boot.internal.lock.LockNames;
 import dev.paddock.spring.boot.internal.lock.NestedShedLock;
-import dev.paddock.spring.boot.internal.lock.Outage;
 import dev.paddock.spring.boot.internal.lock.SharedLease;
+import dev.paddock.spring.boot.internal.lock.StoreRetry;
 import dev.paddock.spring.boot.internal.lock.TimedLease;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,94 +72,98 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
 
   @Override
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
-    Term first = Term.of(configuration);
+    LockPeriod first = LockPeriod.of(configuration);
     Instant start = ClockProvider.now();
-    Outage outage = new Outage();
-    Term term = first;
+    StoreRetry retry = new StoreRetry();
+    LockPeriod period = first;
     while (true) {
       try {
-        return tryLock(configuration, term);
+        return tryLock(configuration, period);
       } catch (PaddockException e) {
-        if (!outage.awaitRetry(e)) {
+        if (!retry.awaitRetry(e)) {
           throw new LockException("Cannot acquire lock " + configuration.getName(), e);
         }
       }
       // The job starts late, and must not lose its lock or its minimum hold early.
-      term = first.plus(Duration.between(start, ClockProvider.now()));
+      period = first.plus(Duration.between(start, ClockProvider.now()));
     }
   }
 
-  private Optional<SimpleLock> tryLock(LockConfiguration configuration, Term term) {
+  private Optional<SimpleLock> tryLock(LockConfiguration configuration, LockPeriod period) {
     String name = LockNames.leaseName(prefix + configuration.getName());
     Optional<SimpleLock> nested = NestedShedLock.join(leases, name, configuration);
     if (nested.isPresent()) {
       return nested;
     }
     LeaseOptions options =
-        LeasedMethod.loggingLoss().portableLeaseTime(TimedLease.leaseTime(until(term.end())));
+        LeasedMethod.optionsThatLogLoss()
+            .portableLeaseTime(TimedLease.leaseTime(timeUntil(period.end())));
     return leases
         .tryAcquire(name, options)
         .map(lease -> new SharedLease(leases, lease, true))
         .map(
             lease ->
-                new Held(
-                    TimedLease.start(lease, until(term.end())),
+                new HeldLock(
+                    TimedLease.start(lease, timeUntil(period.end())),
                     LeasedScopes.enter(lease)::exit,
                     configuration,
-                    term));
+                    period));
   }
 
-  private static Duration until(Instant end) {
+  private static Duration timeUntil(Instant end) {
     Duration left = Duration.between(ClockProvider.now(), end);
-    return left.isNegative() ? Duration.ZERO : TimedLease.capped(left);
+    return left.isNegative() ? Duration.ZERO : TimedLease.capAtMax(left);
   }
 
   /** The earliest and latest times at which a lock ends. */
-  private record Term(Instant earliestEnd, Instant end) {
-    static Term of(LockConfiguration configuration) {
-      Duration atLeast = TimedLease.capped(configuration.getLockAtLeastFor());
-      Duration atMost = TimedLease.capped(configuration.getLockAtMostFor());
+  private record LockPeriod(Instant earliestEnd, Instant end) {
+    static LockPeriod of(LockConfiguration configuration) {
+      Duration atLeast = TimedLease.capAtMax(configuration.getLockAtLeastFor());
+      Duration atMost = TimedLease.capAtMax(configuration.getLockAtMostFor());
       if (!atLeast.equals(configuration.getLockAtLeastFor())) {
         LogFactory.getLog(PaddockLockProvider.class)
             .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
       }
       // ShedLock's instants overflow for a duration such as ChronoUnit.FOREVER.
       if (atMost.equals(configuration.getLockAtMostFor())
-          && !until(configuration.getLockAtMostUntil()).isZero()) {
-        return new Term(configuration.getLockAtLeastUntil(), configuration.getLockAtMostUntil());
+          && !timeUntil(configuration.getLockAtMostUntil()).isZero()) {
+        return new LockPeriod(
+            configuration.getLockAtLeastUntil(), configuration.getLockAtMostUntil());
       }
       Instant now = ClockProvider.now();
-      return new Term(now.plus(atLeast), now.plus(atMost));
+      return new LockPeriod(now.plus(atLeast), now.plus(atMost));
     }
 
-    Term plus(Duration delay) {
-      return new Term(earliestEnd.plus(delay), end.plus(delay));
+    LockPeriod plus(Duration delay) {
+      return new LockPeriod(earliestEnd.plus(delay), end.plus(delay));
     }
   }
 
-  private final class Held extends ExtensibleShedLock {
+  private final class HeldLock extends ExtensibleShedLock {
     private final TimedLease lease;
     private final Runnable exitScope;
-    private final Term term;
+    private final LockPeriod period;
 
-    Held(TimedLease lease, Runnable exitScope, LockConfiguration configuration, Term term) {
+    HeldLock(
+        TimedLease lease, Runnable exitScope, LockConfiguration configuration, LockPeriod period) {
       super(configuration);
       this.lease = lease;
       this.exitScope = exitScope;
-      this.term = term;
+      this.period = period;
     }
 
     @Override
     protected void doUnlock() {
       exitScope.run();
-      lease.release(leases, until(term.earliestEnd()));
+      lease.release(leases, timeUntil(period.earliestEnd()));
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration next) {
-      Term nextTerm = Term.of(next);
+      LockPeriod nextPeriod = LockPeriod.of(next);
       return tryExtend(
-          () -> lease.extend(until(nextTerm.end())), new Held(lease, exitScope, next, nextTerm));
+          () -> lease.extend(timeUntil(nextPeriod.end())),
+          new HeldLock(lease, exitScope, next, nextPeriod));
     }
   }
 }

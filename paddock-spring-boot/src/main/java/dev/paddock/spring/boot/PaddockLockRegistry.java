@@ -92,8 +92,8 @@ public final class PaddockLockRegistry
     this.settings =
         new RegistrySettings(
             requireNonNull(leases, "leases"),
-            LeasedMethod.loggingLoss()
-                .portableLeaseTime(TimedLease.capped(requireNonNull(leaseTime, "leaseTime"))),
+            LeasedMethod.optionsThatLogLoss()
+                .portableLeaseTime(TimedLease.capAtMax(requireNonNull(leaseTime, "leaseTime"))),
             () -> renewsAll);
   }
 

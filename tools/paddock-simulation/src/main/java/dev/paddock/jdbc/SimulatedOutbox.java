@@ -42,7 +42,7 @@ public final class SimulatedOutbox {
 
   /** Returns whether writers have stopped waiting for their deliveries. */
   public boolean isInOutage() {
-    return relay.delivery.outage.isOn();
+    return relay.delivery.outage.isActive();
   }
 
   public void close() {

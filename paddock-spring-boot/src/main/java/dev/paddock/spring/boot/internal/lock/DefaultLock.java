@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class DefaultLock implements AutoCloseable {
   private final ListenerBeans<LeaseListener> listeners;
   private final Function<List<LeaseListener>, LeaseLock> builder;
-  private final ReentrantLock building = new ReentrantLock();
-  private volatile @Nullable LeaseLock built;
+  private final ReentrantLock buildLock = new ReentrantLock();
+  private volatile @Nullable LeaseLock instance;
 
   /** Does not connect yet. The builder must not look up any beans. */
   public DefaultLock(
@@ -36,24 +36,24 @@ public final class DefaultLock implements AutoCloseable {
   }
 
   LeaseLock get() {
-    building.lock();
+    buildLock.lock();
     try {
-      LeaseLock lock = built;
+      LeaseLock lock = instance;
       if (lock == null) {
         lock =
             builder.apply(listeners.orRelay(event -> listeners.emit(each -> each.onEvent(event))));
-        built = lock;
+        instance = lock;
       }
       return lock;
     } finally {
-      building.unlock();
+      buildLock.unlock();
     }
   }
 
   /** Closes the lock, because Spring will not if startup fails before the lock becomes a bean. */
   @Override
   public void close() {
-    LeaseLock lock = built;
+    LeaseLock lock = instance;
     if (lock != null) {
       lock.close();
     }

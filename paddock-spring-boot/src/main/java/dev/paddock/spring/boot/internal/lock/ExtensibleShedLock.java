@@ -21,7 +21,7 @@ public abstract class ExtensibleShedLock extends AbstractSimpleLock {
   /** Runs the extension and returns {@code extended}, or unlocks if the lease was lost. */
   protected final Optional<SimpleLock> tryExtend(
       Supplier<ExtensionOutcome> extension, SimpleLock extended) {
-    return switch (Outage.extend(extension)) {
+    return switch (StoreRetry.extend(extension)) {
       case EXTENDED -> Optional.of(extended);
       case LOST -> {
         doUnlock();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One call of a {@link Leased} method, from getting its lease until its work has ended. */
 final class LeasedCall {
-  private static final Executor POLL =
+  private static final Executor POLL_EXECUTOR =
       CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
 
   final Lease lease;
@@ -72,7 +72,7 @@ final class LeasedCall {
   void onJoinedTransaction() {
     // A nested call does not release the lock, so only the outermost call is checked.
     if (!nested) {
-      method.transactions.onCall();
+      method.transactionWarning.onCall();
     }
   }
 
@@ -115,7 +115,7 @@ final class LeasedCall {
       release(Duration.ZERO).join();
       return result;
     }
-    return method.returned == Future.class ? released : result;
+    return method.returnType == Future.class ? released : result;
   }
 
   /** Runs a method that returns a stage, without blocking. */
@@ -151,7 +151,7 @@ final class LeasedCall {
 
   private void poll(Future<?> work, CompletableFuture<@Nullable Object> result) {
     if (!work.isDone()) {
-      POLL.execute(() -> poll(work, result));
+      POLL_EXECUTOR.execute(() -> poll(work, result));
       return;
     }
     try {
@@ -162,7 +162,7 @@ final class LeasedCall {
       releaseThen(lease.remaining(), () -> result.completeExceptionally(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      POLL.execute(() -> poll(work, result));
+      POLL_EXECUTOR.execute(() -> poll(work, result));
     } catch (ExecutionException | RuntimeException e) {
       Throwable error = e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e;
       releaseThen(() -> result.completeExceptionally(error));

@@ -36,7 +36,8 @@ import org.springframework.util.ReflectionUtils;
 
 /** The key expression of a {@link Leased} method. Equal values give the same text in every JVM. */
 public final class LeasedKey {
-  private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
+  private static final ParameterNameDiscoverer PARAMETER_NAMES =
+      new DefaultParameterNameDiscoverer();
 
   /** Matches a variable inside <code>#{...}</code>, skipping string literals. */
   private static final Pattern TEMPLATE_VARIABLE =
@@ -65,7 +66,7 @@ public final class LeasedKey {
 
   private static Map<String, Class<?>> parameterTypes(Method method) {
     Map<String, Class<?>> variables = new HashMap<>();
-    var names = NAMES.getParameterNames(method);
+    var names = PARAMETER_NAMES.getParameterNames(method);
     Class<?>[] types = method.getParameterTypes();
     for (int i = 0; names != null && i < names.length; i++) {
       variables.put("#" + names[i], types[i]);
@@ -135,8 +136,8 @@ public final class LeasedKey {
 
   String evaluate(Object target, @Nullable Object[] arguments) {
     MethodBasedEvaluationContext context =
-        new MethodBasedEvaluationContext(target, method, arguments, NAMES);
-    context.setTypeConverter(new Operands());
+        new MethodBasedEvaluationContext(target, method, arguments, PARAMETER_NAMES);
+    context.setTypeConverter(new OperandConverter());
     Object value = expression.getValue(context);
     if (value == null) {
       throw new IllegalArgumentException("key " + expression.getExpressionString() + " is null");
@@ -188,7 +189,7 @@ public final class LeasedKey {
   }
 
   /** Formats the operands of a SpEL string concatenation identically in every JVM. */
-  private static final class Operands extends StandardTypeConverter {
+  private static final class OperandConverter extends StandardTypeConverter {
     @Override
     public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {
       return target.getType() == String.class || super.canConvert(source, target);

@@ -27,14 +27,14 @@ import org.springframework.core.ReactiveAdapterRegistry;
 public final class LeasedMethod {
   private static final Log log = Logs.of(Leased.class);
 
-  final Class<?> returned;
+  final Class<?> returnType;
   final boolean suspending;
   final boolean multiValued;
   final @Nullable ReactiveAdapter publisher;
   final LeaseOptions options;
-  final JoinedTransactions transactions;
+  final JoinedTransactionWarning transactionWarning;
   private final Method method;
-  private final String base;
+  private final String baseName;
   private final @Nullable LeasedKey key;
   private final boolean failWhenHeld;
   private final SkipWarning skipWarning;
@@ -48,12 +48,12 @@ public final class LeasedMethod {
     this.method = method;
     LeasedKey.rejectMisplacedParameters(leased, method);
     skipWarning = new SkipWarning(text -> log.warn(describe(method) + text), System::nanoTime);
-    transactions = new JoinedTransactions(method, target);
-    returned = method.getReturnType();
+    transactionWarning = new JoinedTransactionWarning(method, target);
+    returnType = method.getReturnType();
     suspending = KotlinDetector.isSuspendingFunction(method);
     failWhenHeld = leased.whenHeld() == Leased.WhenHeld.FAIL;
     publisher =
-        returnsStage() ? null : ReactiveAdapterRegistry.getSharedInstance().getAdapter(returned);
+        returnsStage() ? null : ReactiveAdapterRegistry.getSharedInstance().getAdapter(returnType);
     multiValued =
         publisher != null
             ? publisher.isMultiValue()
@@ -61,37 +61,40 @@ public final class LeasedMethod {
                 .getParameterType()
                 .getName()
                 .equals("kotlinx.coroutines.flow.Flow");
-    if (returnsStage() && !returned.isAssignableFrom(CompletableFuture.class)) {
+    if (returnsStage() && !returnType.isAssignableFrom(CompletableFuture.class)) {
       throw new IllegalArgumentException("return a CompletableFuture or a CompletionStage");
     }
-    if (publisher != null && !returned.isAssignableFrom(publisher.getReactiveType())) {
+    if (publisher != null && !returnType.isAssignableFrom(publisher.getReactiveType())) {
       throw new IllegalArgumentException(
           "return a " + publisher.getReactiveType().getName() + ", not a subtype");
     }
-    if (returned.isPrimitive() && returned != void.class && !failWhenHeld) {
+    if (returnType.isPrimitive() && returnType != void.class && !failWhenHeld) {
       throw new IllegalArgumentException(
           "it returns "
-              + returned
+              + returnType
               + ", which can't represent a skipped call: return an object, or set whenHeld = FAIL");
     }
-    base = settings.getNamePrefix() + resolve.apply(leased.value());
+    baseName = settings.getNamePrefix() + resolve.apply(leased.value());
     key = leased.key().isEmpty() ? null : new LeasedKey(resolve.apply(leased.key()), method);
-    if ((base.isEmpty() && key == null)
-        || base.length() > 200
-        || base.chars().anyMatch(Character::isISOControl)) {
+    if ((baseName.isEmpty() && key == null)
+        || baseName.length() > 200
+        || baseName.chars().anyMatch(Character::isISOControl)) {
       throw new IllegalArgumentException(
           "the name must have 1 to 200 characters and no control characters");
     }
     Duration leaseTime =
-        duration(method, resolve.apply(leased.leaseTime()), settings.getLeaseTime(), "leaseTime");
+        parseDuration(
+            method, resolve.apply(leased.leaseTime()), settings.getLeaseTime(), "leaseTime");
     Duration renewFor =
-        duration(method, resolve.apply(leased.renewFor()), settings.getRenewFor(), "renewFor");
+        parseDuration(method, resolve.apply(leased.renewFor()), settings.getRenewFor(), "renewFor");
     LeaseOptions chosen =
-        loggingLoss()
+        optionsThatLogLoss()
             .portableLeaseTime(leaseTime)
-            .waitTime(duration(method, resolve.apply(leased.waitTime()), Duration.ZERO, "waitTime"))
+            .waitTime(
+                parseDuration(method, resolve.apply(leased.waitTime()), Duration.ZERO, "waitTime"))
             .holdAtLeast(
-                duration(method, resolve.apply(leased.atLeastFor()), Duration.ZERO, "atLeastFor"));
+                parseDuration(
+                    method, resolve.apply(leased.atLeastFor()), Duration.ZERO, "atLeastFor"));
     if (renewFor.compareTo(leaseTime) >= 0) {
       chosen = chosen.renewFor(renewFor);
     }
@@ -99,7 +102,7 @@ public final class LeasedMethod {
   }
 
   /** Returns the default options, with a callback that logs a lost lease. */
-  public static LeaseOptions loggingLoss() {
+  public static LeaseOptions optionsThatLogLoss() {
     return LeaseOptions.defaults()
         .onLost(
             lease ->
@@ -115,11 +118,11 @@ public final class LeasedMethod {
     return "@Leased on " + method.getDeclaringClass().getName() + "." + method.getName() + "(): ";
   }
 
-  private static Duration duration(
-      Method method, String text, Duration otherwise, String attribute) {
+  private static Duration parseDuration(
+      Method method, String text, Duration defaultValue, String attribute) {
     Duration value;
     try {
-      value = text.isEmpty() ? otherwise : DurationStyle.detectAndParse(text);
+      value = text.isEmpty() ? defaultValue : DurationStyle.detectAndParse(text);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           attribute + " = \"" + text + "\" is not a duration such as 30s or PT10M", e);
@@ -135,12 +138,12 @@ public final class LeasedMethod {
   }
 
   boolean returnsStage() {
-    return CompletionStage.class.isAssignableFrom(returned);
+    return CompletionStage.class.isAssignableFrom(returnType);
   }
 
   String name(Object target, @Nullable Object[] arguments) {
     try {
-      return key == null ? base : base + ":" + key.evaluate(target, arguments);
+      return key == null ? baseName : baseName + ":" + key.evaluate(target, arguments);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(describe(method) + e.getMessage(), e);
     }
@@ -149,7 +152,7 @@ public final class LeasedMethod {
   /** Handles a taken lock: throws if {@code whenHeld} is FAIL, and otherwise logs the skip. */
   void onHeld(String name) {
     if (failWhenHeld) {
-      throw held(name);
+      throw timeoutException(name);
     }
     // A scheduled job expects to be skipped. A call with a key or a wait usually has its own work.
     if (key != null || !options.waitTime().isZero()) {
@@ -158,7 +161,7 @@ public final class LeasedMethod {
     log.debug("skipped: another owner holds the lease \"" + name + "\"");
   }
 
-  LeaseTimeoutException held(String name) {
+  LeaseTimeoutException timeoutException(String name) {
     return new LeaseTimeoutException(
         "another owner held the lease \""
             + name
@@ -167,7 +170,7 @@ public final class LeasedMethod {
         options.waitTime());
   }
 
-  IllegalStateException lost(String name) {
+  IllegalStateException leaseLostException(String name) {
     return new IllegalStateException(
         describe(method) + "not run, because its caller's lease \"" + name + "\" was lost");
   }

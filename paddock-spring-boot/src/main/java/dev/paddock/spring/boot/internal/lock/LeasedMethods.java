@@ -32,15 +32,15 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
 
   public static final String ADVISOR_NAME = "paddockLeasedAdvisor";
 
-  private final Supplier<LeaseLock> bean;
+  private final Supplier<LeaseLock> lockBean;
   private final Supplier<@Nullable DefaultLock> defaultLock;
   private final Supplier<PaddockProperties> properties;
   private final UnaryOperator<@Nullable String> placeholders;
-  private final Set<LeasedCall> running = ConcurrentHashMap.newKeySet();
-  private final Map<MethodClassKey, Optional<LeasedMethod>> known = new ConcurrentHashMap<>();
+  private final Set<LeasedCall> runningCalls = ConcurrentHashMap.newKeySet();
+  private final Map<MethodClassKey, Optional<LeasedMethod>> methodCache = new ConcurrentHashMap<>();
 
   /** Stands in for the lock bean until all singletons exist. */
-  private volatile @Nullable DefaultLock early;
+  private volatile @Nullable DefaultLock startupLock;
 
   private volatile boolean started;
 
@@ -50,7 +50,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
       Supplier<PaddockProperties> properties,
       UnaryOperator<@Nullable String> placeholders) {
     // Cached, because the bean factory hands out no beans while it shuts down.
-    this.bean = Beans.remembered(lock);
+    this.lockBean = Beans.remembered(lock);
     this.defaultLock = defaultLock;
     this.properties = Beans.remembered(properties);
     this.placeholders = placeholders;
@@ -63,8 +63,8 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
 
   /** Creates the lock bean if any existing bean has a leased method. */
   public void connectIfUsed() {
-    if (known.values().stream().anyMatch(Optional::isPresent)) {
-      var unused = bean.get();
+    if (methodCache.values().stream().anyMatch(Optional::isPresent)) {
+      var unused = lockBean.get();
     }
     started = true;
   }
@@ -74,30 +74,30 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     Beans.fetchAhead(
         () -> {
           DefaultLock found = started ? null : defaultLock.get();
-          early = found;
-          return found == null ? bean.get() : found;
+          startupLock = found;
+          return found == null ? lockBean.get() : found;
         });
   }
 
   private LeaseLock lock() {
-    DefaultLock standIn = started ? null : early;
-    return standIn == null ? bean.get() : standIn.get();
+    DefaultLock standIn = started ? null : startupLock;
+    return standIn == null ? lockBean.get() : standIn.get();
   }
 
   private Optional<LeasedMethod> find(Method method, Class<?> target) {
     MethodClassKey key = new MethodClassKey(method, target);
-    Optional<LeasedMethod> found = known.get(key);
+    Optional<LeasedMethod> found = methodCache.get(key);
     if (found == null) {
       Method specific = AopUtils.getMostSpecificMethod(method, target);
       Leased leased = AnnotatedElementUtils.findMergedAnnotation(specific, Leased.class);
       // Avoids computeIfAbsent, because parsing can create beans, which reenters this method.
-      found = leased == null ? Optional.empty() : Optional.of(read(leased, specific, target));
-      known.put(key, found);
+      found = leased == null ? Optional.empty() : Optional.of(parse(leased, specific, target));
+      methodCache.put(key, found);
     }
     return found;
   }
 
-  private LeasedMethod read(Leased leased, Method method, Class<?> target) {
+  private LeasedMethod parse(Leased leased, Method method, Class<?> target) {
     PaddockProperties.LeaseSettings settings = properties.get().getLeases();
     try {
       return new LeasedMethod(
@@ -112,9 +112,9 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
   }
 
   /** Completes when the calls that hold a lease now have released it. */
-  CompletableFuture<?> idle() {
+  CompletableFuture<?> whenCallsEnd() {
     return CompletableFuture.allOf(
-        running.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+        runningCalls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
   }
 
   @Override
@@ -124,7 +124,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
         find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
     String name = method.name(target, invocation.getArguments());
     Function<List<SharedLease>, LeasedRequest> requests =
-        enclosing -> new LeasedRequest(method, name, invocation, lock(), enclosing, running);
+        enclosing -> new LeasedRequest(method, name, invocation, lock(), enclosing, runningCalls);
     if (method.suspending || method.publisher != null) {
       return LeasedPublishers.invoke(method, requests);
     }

@@ -47,13 +47,13 @@ public final class LeasedProxyCheck
   private final ConfigurableListableBeanFactory beans;
 
   /** Beans that post-processors needed, possibly before proxies could be created. */
-  private final List<String> early;
+  private final List<String> earlyBeanNames;
 
-  private final Map<Class<?>, List<Method>> leased = new ConcurrentReferenceHashMap<>();
+  private final Map<Class<?>, List<Method>> methodsByClass = new ConcurrentReferenceHashMap<>();
 
   LeasedProxyCheck(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
-    this.early =
+    this.earlyBeanNames =
         Arrays.stream(beans.getSingletonNames())
             .filter(name -> beans.getDependentBeans(name).length > 0)
             .toList();
@@ -62,7 +62,8 @@ public final class LeasedProxyCheck
   /** Runs before the bean is proxied, so that Spring can still resolve a cycle with the lock. */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
-    List<Method> methods = leased.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods);
+    List<Method> methods =
+        methodsByClass.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods);
     if (!methods.isEmpty()) {
       methods.forEach(method -> rejectLifecycleCallback(bean, name, method));
       ((LeasedMethods) beans.getBean(LeasedMethods.ADVISOR_NAME, Advisor.class).getAdvice())
@@ -86,7 +87,7 @@ public final class LeasedProxyCheck
   public void afterSingletonsInstantiated() {
     for (String name : beans.getSingletonNames()) {
       Object bean = beans.getSingleton(name);
-      if (bean != null && (interceptor(bean) != null || early.contains(name))) {
+      if (bean != null && (interceptor(bean) != null || earlyBeanNames.contains(name))) {
         check(bean);
       }
     }
@@ -127,7 +128,7 @@ public final class LeasedProxyCheck
 
   private void check(Object bean) {
     Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
-    for (Method method : leased.computeIfAbsent(type, LeasedProxyCheck::leasedMethods)) {
+    for (Method method : methodsByClass.computeIfAbsent(type, LeasedProxyCheck::leasedMethods)) {
       int modifiers = method.getModifiers();
       if (Modifier.isPrivate(modifiers)
           || Modifier.isStatic(modifiers)

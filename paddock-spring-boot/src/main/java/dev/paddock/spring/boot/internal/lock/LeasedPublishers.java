@@ -24,7 +24,7 @@ import reactor.util.context.ContextView;
 /** Holds a lease for each subscription to a publisher, or each call of a suspending function. */
 final class LeasedPublishers {
   /** The entry of the Reactor context that holds the leases which a nested call may share. */
-  private record Held(List<SharedLease> leases) {}
+  private record HeldLeases(List<SharedLease> leases) {}
 
   private LeasedPublishers() {}
 
@@ -36,7 +36,7 @@ final class LeasedPublishers {
               List<SharedLease> enclosing = new ArrayList<>(heldAtCall);
               enclosing.addAll(LeasedScopes.held());
               context
-                  .<Held>getOrEmpty(Held.class)
+                  .<HeldLeases>getOrEmpty(HeldLeases.class)
                   .ifPresent(held -> enclosing.addAll(held.leases()));
               return subscribe(method, requests.apply(enclosing));
             });
@@ -47,9 +47,9 @@ final class LeasedPublishers {
   }
 
   private static Flux<Object> subscribe(LeasedMethod method, LeasedRequest request) {
-    LeasedCall nested = request.nest();
+    LeasedCall nested = request.tryNest();
     if (nested != null) {
-      return using(method, Mono.just(nested));
+      return runAndRelease(method, Mono.just(nested));
     }
     Optional<SharedLease> former = request.formerLease();
     if (former.isEmpty()) {
@@ -58,7 +58,7 @@ final class LeasedPublishers {
     // The outer call has ended, so wait for its release. A nested call fails instead of skipping.
     Runnable fail =
         () -> {
-          throw method.held(request.name);
+          throw method.timeoutException(request.name);
         };
     return Mono.fromFuture(former.get().released, true)
         .thenMany(Flux.defer(() -> acquire(method, request, fail)));
@@ -74,7 +74,7 @@ final class LeasedPublishers {
                 onHeld.run();
                 return Flux.empty();
               }
-              return using(
+              return runAndRelease(
                   method,
                   Mono.fromSupplier(
                       () -> claimed.getAndSet(true) ? null : request.begin(lease.get())));
@@ -85,12 +85,12 @@ final class LeasedPublishers {
               if (!claimed.getAndSet(true)
                   && !acquiring.cancel(false)
                   && !acquiring.isCompletedExceptionally()) {
-                acquiring.join().ifPresent(DirectCalls::giveBack);
+                acquiring.join().ifPresent(DirectCalls::releaseUnused);
               }
             });
   }
 
-  private static Flux<Object> using(LeasedMethod method, Mono<LeasedCall> begun) {
+  private static Flux<Object> runAndRelease(LeasedMethod method, Mono<LeasedCall> begun) {
     return Flux.usingWhen(
         begun,
         call -> run(method, call),
@@ -131,7 +131,9 @@ final class LeasedPublishers {
               if (isInWritingTransaction(context)) {
                 call.onJoinedTransaction();
               }
-              return context.put(Lease.class, call.lease).put(Held.class, new Held(call.leases));
+              return context
+                  .put(Lease.class, call.lease)
+                  .put(HeldLeases.class, new HeldLeases(call.leases));
             });
   }
 

@@ -49,7 +49,7 @@ final class LeasedRequest {
 
   /** Waits for the lease and runs the method, both on this thread. */
   @Nullable Object run() throws Throwable {
-    LeasedCall nested = nest();
+    LeasedCall nested = tryNest();
     if (nested != null) {
       return nested.run();
     }
@@ -58,15 +58,15 @@ final class LeasedRequest {
       return begin(lease.get()).run();
     }
     method.onHeld(name);
-    Object nothing = method.returned == Optional.class ? Optional.empty() : null;
-    return method.returned == Future.class ? CompletableFuture.completedFuture(null) : nothing;
+    Object nothing = method.returnType == Optional.class ? Optional.empty() : null;
+    return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
 
   /** Runs a method that returns a stage, without waiting for the lease on this thread. */
   CompletableFuture<@Nullable Object> runAsync() {
     LeasedCall nested;
     try {
-      nested = nest();
+      nested = tryNest();
     } catch (IllegalStateException lost) {
       return CompletableFuture.failedFuture(lost);
     }
@@ -83,7 +83,7 @@ final class LeasedRequest {
             .thenCompose(
                 lease -> {
                   if (result.isDone()) {
-                    lease.ifPresent(DirectCalls::giveBack);
+                    lease.ifPresent(DirectCalls::releaseUnused);
                   } else if (lease.isPresent()) {
                     return begin(lease.get()).runAsync();
                   } else {
@@ -110,9 +110,9 @@ final class LeasedRequest {
    * @return null if none of them holds this lock
    * @throws IllegalStateException if that lease was lost
    */
-  @Nullable LeasedCall nest() {
+  @Nullable LeasedCall tryNest() {
     for (SharedLease outer : enclosing) {
-      if (outer.isFor(lock, name) && outer.nest(() -> method.lost(name))) {
+      if (outer.isFor(lock, name) && outer.tryNest(() -> method.leaseLostException(name))) {
         return begin(outer, true);
       }
     }

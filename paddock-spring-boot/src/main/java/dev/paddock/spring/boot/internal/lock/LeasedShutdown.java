@@ -48,7 +48,7 @@ public final class LeasedShutdown
         DisposableBean {
   private final ConfigurableListableBeanFactory beans;
   private final Duration timeout;
-  private String self = "";
+  private String beanName = "";
   private @Nullable LeasedMethods methods;
 
   LeasedShutdown(ConfigurableListableBeanFactory beans, Environment environment) {
@@ -61,7 +61,7 @@ public final class LeasedShutdown
 
   @Override
   public void setBeanName(String name) {
-    self = name;
+    beanName = name;
   }
 
   @Override
@@ -70,7 +70,7 @@ public final class LeasedShutdown
     Set<String> neededByLocks = new HashSet<>();
     for (String name : names) {
       if (beans.getSingleton(name) instanceof LeaseLock) {
-        beans.registerDependentBean(name, self);
+        beans.registerDependentBean(name, beanName);
         addWithDependencies(name, neededByLocks);
       }
     }
@@ -85,14 +85,14 @@ public final class LeasedShutdown
       if (bean instanceof Executor
           || bean instanceof TaskScheduler
           || bean instanceof ExecutorConfigurationSupport) {
-        beans.registerDependentBean(self, name);
+        beans.registerDependentBean(beanName, name);
       }
     }
     for (String name : names) {
       LeasedMethods interceptor = LeasedProxyCheck.interceptor(beans.getSingleton(name));
       if (interceptor != null) {
         methods = interceptor;
-        beans.registerDependentBean(self, name);
+        beans.registerDependentBean(beanName, name);
       }
     }
   }
@@ -136,7 +136,7 @@ public final class LeasedShutdown
   private void awaitCalls() {
     try {
       if (methods != null) {
-        methods.idle().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        methods.whenCallsEnd().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

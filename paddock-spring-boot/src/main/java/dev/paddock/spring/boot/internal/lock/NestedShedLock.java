@@ -30,9 +30,10 @@ public final class NestedShedLock extends ExtensibleShedLock {
   public static Optional<SimpleLock> join(
       LeaseLock leases, String name, LockConfiguration configuration) {
     for (SharedLease outer : LeasedScopes.held()) {
-      if (!outer.ofShedLock
+      if (!outer.heldByShedLock
           && outer.isFor(leases, name)
-          && outer.nest(() -> new LockException("The caller's lease on " + name + " was lost"))) {
+          && outer.tryNest(
+              () -> new LockException("The caller's lease on " + name + " was lost"))) {
         return Optional.of(new NestedShedLock(outer, configuration));
       }
     }

@@ -36,7 +36,7 @@ import org.springframework.dao.CannotAcquireLockException;
 public class RegistryLock implements Lock {
   private static final Log log = LogFactory.getLog(RegistryLock.class);
   private static final long WAIT_SLICE_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final Duration OWNER_CHECK = Duration.ofSeconds(1);
+  private static final Duration OWNER_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final String name;
   private final RegistrySettings settings;
@@ -53,7 +53,7 @@ public class RegistryLock implements Lock {
   }
 
   public void lock(Duration ttl) {
-    acquireUninterruptibly(Long.MAX_VALUE, checked(ttl));
+    acquireUninterruptibly(Long.MAX_VALUE, checkTtl(ttl));
   }
 
   @Override
@@ -72,10 +72,10 @@ public class RegistryLock implements Lock {
   }
 
   public boolean tryLock(Duration waitTime, Duration ttl) throws InterruptedException {
-    return acquire(Math.max(0, TimeUnit.NANOSECONDS.convert(waitTime)), checked(ttl), true);
+    return acquire(Math.max(0, TimeUnit.NANOSECONDS.convert(waitTime)), checkTtl(ttl), true);
   }
 
-  private static Duration checked(Duration ttl) {
+  private static Duration checkTtl(Duration ttl) {
     if (requireNonNull(ttl, "ttl").isNegative() || ttl.isZero()) {
       throw new IllegalArgumentException("ttl must be positive, is " + ttl);
     }
@@ -109,7 +109,7 @@ public class RegistryLock implements Lock {
       own.count++;
       return true;
     }
-    if (own != null && own.timed == null) {
+    if (own != null && own.timedLease == null) {
       // If this returned false, LockRegistryLeaderInitiator would step down without unlocking.
       throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
     }
@@ -144,14 +144,14 @@ public class RegistryLock implements Lock {
 
   private Optional<Lease> request(LeaseOptions options, long waitNanos, boolean interruptibly)
       throws InterruptedException {
-    Outage outage = new Outage();
+    StoreRetry retry = new StoreRetry();
     long start = System.nanoTime();
     while (true) {
       try {
         return requestOnce(
             options, Math.max(0, waitNanos - (System.nanoTime() - start)), interruptibly);
       } catch (CannotAcquireLockException e) {
-        if (!(e.getCause() instanceof StoreException) || !outage.awaitRetry()) {
+        if (!(e.getCause() instanceof StoreException) || !retry.awaitRetry()) {
           throw e;
         }
       }
@@ -190,7 +190,7 @@ public class RegistryLock implements Lock {
       throw new IllegalStateException("Cannot renew lock " + name + ": not held by this thread");
     }
     ExtensionOutcome outcome =
-        Outage.extend(() -> hold.renew(ttl == null ? null : checked(ttl), true));
+        StoreRetry.extend(() -> hold.renew(ttl == null ? null : checkTtl(ttl), true));
     if (outcome != ExtensionOutcome.EXTENDED) {
       throw new IllegalStateException(
           "Cannot renew lock "
@@ -212,7 +212,9 @@ public class RegistryLock implements Lock {
     }
     hold.end();
     LeaseOutcome outcome = hold.release();
-    if (hold.lapsed || outcome == LeaseOutcome.LOST || outcome == LeaseOutcome.EXPIRED) {
+    if (hold.reenteredAfterExpiry
+        || outcome == LeaseOutcome.LOST
+        || outcome == LeaseOutcome.EXPIRED) {
       throw new ConcurrentModificationException(
           "Lock " + name + " was lost before it was unlocked");
     }
@@ -234,20 +236,20 @@ public class RegistryLock implements Lock {
     final CountDownLatch ended = new CountDownLatch(1);
     final Lease lease;
     final SharedLease shared;
-    final @Nullable TimedLease timed;
+    final @Nullable TimedLease timedLease;
 
     /** Whether the thread entered again after its time to live was over. */
-    final boolean lapsed;
+    final boolean reenteredAfterExpiry;
 
     int count;
-    private Runnable exit = () -> {};
+    private Runnable exitScope = () -> {};
     private volatile @Nullable Future<?> ownerCheck;
 
     Hold(Lease lease, @Nullable Duration ttl, @Nullable Hold expired) {
       this.lease = lease;
       this.shared = new SharedLease(settings.leases(), lease);
-      this.timed = ttl == null ? null : TimedLease.start(shared, ttl);
-      this.lapsed = expired != null;
+      this.timedLease = ttl == null ? null : TimedLease.start(shared, ttl);
+      this.reenteredAfterExpiry = expired != null;
       this.count = expired == null ? 1 : expired.count + 1;
     }
 
@@ -256,7 +258,7 @@ public class RegistryLock implements Lock {
         expired.end();
         expired.release();
       }
-      exit = LeasedScopes.enter(shared)::exit;
+      exitScope = LeasedScopes.enter(shared)::exit;
       checkOwner();
     }
 
@@ -264,15 +266,15 @@ public class RegistryLock implements Lock {
     ExtensionOutcome renew(@Nullable Duration ttl, boolean mayShorten) {
       Duration time = ttl == null ? settings.options().leaseTime() : ttl;
       ExtensionOutcome outcome;
-      if (timed == null) {
+      if (timedLease == null) {
         outcome =
             (ttl == null
                     ? DirectCalls.extend(lease)
                     : DirectCalls.extend(lease, TimedLease.leaseTime(time)))
                 .join();
       } else {
-        Duration left = timed.remaining();
-        outcome = timed.extend(mayShorten || time.compareTo(left) > 0 ? time : left);
+        Duration left = timedLease.remaining();
+        outcome = timedLease.extend(mayShorten || time.compareTo(left) > 0 ? time : left);
       }
       return lease.isValid() ? outcome : ExtensionOutcome.LOST;
     }
@@ -282,22 +284,22 @@ public class RegistryLock implements Lock {
         return;
       }
       if (thread.isAlive()) {
-        ownerCheck = Timers.after(OWNER_CHECK, this::checkOwner);
+        ownerCheck = Timers.after(OWNER_CHECK_INTERVAL, this::checkOwner);
         return;
       }
       end();
-      if (timed == null) {
+      if (timedLease == null) {
         log.warn(
             "Thread " + thread.getName() + " ended without unlocking " + name + "; it will expire");
         // Not released now, since work that the thread started may still rely on the lock.
-        var unused = shared.leave(TimedLease.capped(lease.remaining()));
+        var unused = shared.leave(TimedLease.capAtMax(lease.remaining()));
       }
     }
 
     void end() {
       current.compareAndSet(this, null);
       ended.countDown();
-      exit.run();
+      exitScope.run();
       Future<?> check = ownerCheck;
       if (check != null) {
         check.cancel(false);
@@ -305,10 +307,10 @@ public class RegistryLock implements Lock {
     }
 
     LeaseOutcome release() {
-      return timed == null
-          ? Outage.awaitRelease(
+      return timedLease == null
+          ? StoreRetry.awaitRelease(
               settings.leases(), lease, Duration.ZERO, shared.leave(Duration.ZERO))
-          : timed.release(settings.leases(), Duration.ZERO);
+          : timedLease.release(settings.leases(), Duration.ZERO);
     }
   }
 }

@@ -22,7 +22,7 @@ final class RetryingAcquisition {
   private final LeaseLock lock;
   private final String name;
   private final LeaseOptions options;
-  private final Outage outage;
+  private final StoreRetry retry;
   private final CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
   private volatile CompletableFuture<?> currentAttempt = result;
 
@@ -30,7 +30,7 @@ final class RetryingAcquisition {
     this.lock = lock;
     this.name = name;
     this.options = options;
-    this.outage = new Outage(options.waitTime(), nanoClock);
+    this.retry = new StoreRetry(options.waitTime(), nanoClock);
   }
 
   Optional<Lease> acquire() {
@@ -38,7 +38,7 @@ final class RetryingAcquisition {
       try {
         return lock.tryAcquire(name, next);
       } catch (StoreException e) {
-        if (!outage.awaitRetry(e)) {
+        if (!retry.awaitRetry(e)) {
           throw e;
         }
       }
@@ -71,8 +71,8 @@ final class RetryingAcquisition {
     var unused =
         attempt.whenComplete(
             (lease, error) -> {
-              if (outage.canRetry(error)) {
-                var unusedTimer = Timers.after(Outage.PAUSE, this::retryAsync);
+              if (retry.canRetry(error)) {
+                var unusedTimer = Timers.after(StoreRetry.PAUSE, this::retryAsync);
               } else if (Thread.currentThread().equals(timerThread)) {
                 // The application's stages may block, so they must not run on the JDK's timer.
                 result.defaultExecutor().execute(() -> complete(lease, error));
@@ -86,11 +86,11 @@ final class RetryingAcquisition {
     if (error != null) {
       result.completeExceptionally(error);
     } else if (!result.complete(lease)) {
-      lease.ifPresent(DirectCalls::giveBack);
+      lease.ifPresent(DirectCalls::releaseUnused);
     }
   }
 
   private LeaseOptions withRemainingWait() {
-    return options.waitTime().isZero() ? options : options.waitTime(outage.remaining());
+    return options.waitTime().isZero() ? options : options.waitTime(retry.remaining());
   }
 }

@@ -35,7 +35,7 @@ public final class SharedLease implements WorkScope.Sharing {
   final CompletableFuture<LeaseOutcome> released = new CompletableFuture<>();
 
   /** Whether ShedLock is the holder, which expects its provider to refuse a second lock. */
-  final boolean ofShedLock;
+  final boolean heldByShedLock;
 
   private final Object source;
   private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
@@ -51,8 +51,8 @@ public final class SharedLease implements WorkScope.Sharing {
     this(source, lease, false);
   }
 
-  public SharedLease(Object source, Lease lease, boolean ofShedLock) {
-    this.ofShedLock = ofShedLock;
+  public SharedLease(Object source, Lease lease, boolean heldByShedLock) {
+    this.heldByShedLock = heldByShedLock;
     this.source = source;
     this.lease = lease;
   }
@@ -72,7 +72,7 @@ public final class SharedLease implements WorkScope.Sharing {
    * @return false if the last user has left
    * @throws RuntimeException from {@code lost}, if the holder still runs but has lost the lease
    */
-  boolean nest(Supplier<? extends RuntimeException> lost) {
+  boolean tryNest(Supplier<? extends RuntimeException> lost) {
     // Check validity first, so that a concurrent release is not mistaken for a loss.
     if (lease.isValid()) {
       return join();

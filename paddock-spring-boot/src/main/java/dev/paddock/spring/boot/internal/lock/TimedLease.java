@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TimedLease {
   /** The longest duration that a lease accepts. */
-  public static final Duration LONGEST = Duration.ofDays(365);
+  public static final Duration MAX_LEASE_TIME = Duration.ofDays(365);
 
-  private static final Duration SHORTEST = Duration.ofSeconds(2);
+  private static final Duration MIN_LEASE_TIME = Duration.ofSeconds(2);
   private static final Log log = LogFactory.getLog(TimedLease.class);
 
   private final SharedLease shared;
@@ -32,7 +32,7 @@ public final class TimedLease {
 
   // Guarded by this.
   private long endNanos;
-  private boolean over;
+  private boolean ended;
   private @Nullable Future<?> timer;
 
   private TimedLease(SharedLease shared) {
@@ -43,22 +43,22 @@ public final class TimedLease {
   /** Starts the timer of a lease that was acquired for {@link #leaseTime}. */
   public static TimedLease start(SharedLease lease, Duration timeToLive) {
     TimedLease timed = new TimedLease(lease);
-    timed.endAt(System.nanoTime() + capped(timeToLive).toNanos());
+    timed.endAt(System.nanoTime() + capAtMax(timeToLive).toNanos());
     return timed;
   }
 
   /** Returns the lease time to request for a time to live. */
   public static Duration leaseTime(Duration timeToLive) {
-    return timeToLive.compareTo(SHORTEST) < 0 ? SHORTEST : capped(timeToLive);
+    return timeToLive.compareTo(MIN_LEASE_TIME) < 0 ? MIN_LEASE_TIME : capAtMax(timeToLive);
   }
 
-  public static Duration capped(Duration duration) {
-    return duration.compareTo(LONGEST) > 0 ? LONGEST : duration;
+  public static Duration capAtMax(Duration duration) {
+    return duration.compareTo(MAX_LEASE_TIME) > 0 ? MAX_LEASE_TIME : duration;
   }
 
   /** Sets a new time to live from now, which may be shorter. Ignores interrupts. */
   public ExtensionOutcome extend(Duration timeToLive) {
-    long end = System.nanoTime() + capped(timeToLive).toNanos();
+    long end = System.nanoTime() + capAtMax(timeToLive).toNanos();
     if (remaining().isZero()) {
       return ExtensionOutcome.LOST;
     }
@@ -67,7 +67,7 @@ public final class TimedLease {
   }
 
   synchronized Duration remaining() {
-    return Duration.ofNanos(over ? 0 : Math.max(0, endNanos - System.nanoTime()));
+    return Duration.ofNanos(ended ? 0 : Math.max(0, endNanos - System.nanoTime()));
   }
 
   /** Releases the lease, but keeps others out for the delay. */
@@ -75,15 +75,15 @@ public final class TimedLease {
     boolean expired;
     synchronized (this) {
       expired = remaining().isZero();
-      over = true;
+      ended = true;
       cancelTimer();
     }
-    LeaseOutcome outcome = Outage.awaitRelease(leases, lease, delay, shared.leave(delay));
+    LeaseOutcome outcome = StoreRetry.awaitRelease(leases, lease, delay, shared.leave(delay));
     return expired ? LeaseOutcome.EXPIRED : outcome;
   }
 
   private synchronized boolean endAt(long nanos) {
-    if (over) {
+    if (ended) {
       return false;
     }
     cancelTimer();
@@ -100,10 +100,10 @@ public final class TimedLease {
 
   private void expire() {
     synchronized (this) {
-      if (over || !remaining().isZero()) {
+      if (ended || !remaining().isZero()) {
         return;
       }
-      over = true;
+      ended = true;
     }
     // If the lease has already expired, its loss callback has logged a warning.
     if (lease.isValid()) {

@@ -19,19 +19,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Retries one lock operation while the store is failing, for 10 seconds by default. */
-public final class Outage {
+public final class StoreRetry {
   static final Duration PAUSE = Duration.ofMillis(50);
   private static final Duration DEFAULT_LIMIT = Duration.ofSeconds(10);
 
   private final LongSupplier nanoClock;
   private final long deadlineNanos;
 
-  public Outage() {
+  public StoreRetry() {
     this(Duration.ZERO, System::nanoTime);
   }
 
   /** Starts the retry period. A wait time above zero replaces the default limit. */
-  Outage(Duration waitTime, LongSupplier nanoClock) {
+  StoreRetry(Duration waitTime, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     deadlineNanos =
         nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_LIMIT : waitTime).toNanos();
@@ -60,11 +60,11 @@ public final class Outage {
 
   /** Repeats an extension until the store answers. */
   public static ExtensionOutcome extend(Supplier<ExtensionOutcome> extension) {
-    Outage outage = new Outage();
+    StoreRetry retry = new StoreRetry();
     ExtensionOutcome outcome;
     do {
       outcome = extension.get();
-    } while (outcome == ExtensionOutcome.UNKNOWN && outage.awaitRetry());
+    } while (outcome == ExtensionOutcome.UNKNOWN && retry.awaitRetry());
     return outcome;
   }
 
@@ -76,10 +76,10 @@ public final class Outage {
    */
   public static LeaseOutcome awaitRelease(
       LeaseLock leases, Lease lease, Duration hold, CompletableFuture<LeaseOutcome> release) {
-    Outage outage = new Outage();
+    StoreRetry retry = new StoreRetry();
     LeaseOutcome outcome = release.join();
     boolean pending = outcome == LeaseOutcome.UNKNOWN;
-    while (pending && outage.awaitRetry()) {
+    while (pending && retry.awaitRetry()) {
       pending = isPending(leases, lease, hold);
     }
     return outcome;

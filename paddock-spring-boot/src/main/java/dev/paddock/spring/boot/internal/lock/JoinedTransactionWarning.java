@@ -12,12 +12,12 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 
 /** Warns once if a {@link Leased} method's lock is released before its changes are committed. */
-final class JoinedTransactions {
+final class JoinedTransactionWarning {
   private final Method method;
   private final Class<?> target;
   private final AtomicBoolean checked = new AtomicBoolean();
 
-  JoinedTransactions(Method method, Class<?> target) {
+  JoinedTransactionWarning(Method method, Class<?> target) {
     this.method = method;
     this.target = target;
   }

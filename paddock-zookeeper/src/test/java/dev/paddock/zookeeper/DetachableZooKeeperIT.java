@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Clients that go at each moment of their connecting. */
-final class LeavingZooKeeperIT {
+final class DetachableZooKeeperIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int SESSION_MILLIS = 10_000;
   private static final Watcher NOBODY = event -> {};
@@ -92,11 +92,11 @@ final class LeavingZooKeeperIT {
   @Test
   void leave_betweenTheServersAnswerAndConnected_endsItsThreads() throws Exception {
     Gate gate = new Gate(server().getPort());
-    LeavingZooKeeper client =
-        new LeavingZooKeeper(server().getConnectString(), SESSION_MILLIS, NOBODY, gate);
+    DetachableZooKeeper client =
+        new DetachableZooKeeper(server().getConnectString(), SESSION_MILLIS, NOBODY, gate);
     assertThat(gate.reached.await(LIMIT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
 
-    CompletableFuture<Void> left = CompletableFuture.runAsync(client::leave);
+    CompletableFuture<Void> left = CompletableFuture.runAsync(client::detach);
     await().atMost(LIMIT).until(() -> client.getState() == ZooKeeper.States.CLOSED);
     // Now the sending thread writes CONNECTED over CLOSED.
     gate.open.countDown();
@@ -108,9 +108,9 @@ final class LeavingZooKeeperIT {
 
   @Test
   void factory_ended_makesNoClient() throws Exception {
-    LeavingZooKeeper.Factory factory = new LeavingZooKeeper.Factory();
-    LeavingZooKeeper former =
-        (LeavingZooKeeper)
+    DetachableZooKeeper.Factory factory = new DetachableZooKeeper.Factory();
+    DetachableZooKeeper former =
+        (DetachableZooKeeper)
             factory.newZooKeeper(server().getConnectString(), SESSION_MILLIS, NOBODY, false);
     factory.end();
 

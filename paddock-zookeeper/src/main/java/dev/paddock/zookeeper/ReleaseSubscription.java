@@ -18,53 +18,53 @@ import org.jspecify.annotations.Nullable;
  * sets it again, and the reply reveals a deletion in between. The client restores watches after a
  * reconnect, but not in a new session.
  */
-final class NodeHints implements HintSubscription {
+final class ReleaseSubscription implements HintSubscription {
   private final Sessions sessions;
   private final String path;
-  private final Runnable onHint;
+  private final Runnable onRelease;
   private final Runnable onClose;
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
   private final Watcher watcher = this::onEvent;
   private final ReentrantLock lock = new ReentrantLock();
   private boolean closed;
-  private @Nullable Session watched;
+  private @Nullable Session watchedSession;
 
-  NodeHints(Sessions sessions, String path, Runnable onHint, Runnable onClose) {
+  ReleaseSubscription(Sessions sessions, String path, Runnable onRelease, Runnable onClose) {
     this.sessions = sessions;
     this.path = path;
-    this.onHint = onHint;
+    this.onRelease = onRelease;
     this.onClose = onClose;
   }
 
   /** Sets the watch, unless it is already set in the current session. */
   @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
   void start() {
-    Session session = sessions.now();
+    Session session = sessions.current();
     lock.lock();
     try {
-      if (closed || session == null || watched == session) {
+      if (closed || session == null || watchedSession == session) {
         return;
       }
-      watched = session;
+      watchedSession = session;
     } finally {
       lock.unlock();
     }
-    set(session);
+    setWatch(session);
   }
 
-  private void set(Session session) {
+  private void setWatch(Session session) {
     CompletionStage<?> setting = session.watch(path, watcher);
     setting.whenComplete(
         (stat, error) -> {
           if (error == null) {
-            onSet(false);
-          } else if (Failures.is(error, KeeperException.Code.NONODE)) {
-            onSet(true);
+            onWatchSet(false);
+          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)) {
+            onWatchSet(true);
           } else {
             lock.lock();
             try {
               // Lets start() set the watch again after a reconnect.
-              watched = null;
+              watchedSession = null;
             } finally {
               lock.unlock();
             }
@@ -73,9 +73,9 @@ final class NodeHints implements HintSubscription {
         });
   }
 
-  private void onSet(boolean free) {
+  private void onWatchSet(boolean free) {
     if (!ready.complete(true) && free && !isClosed()) {
-      onHint.run();
+      onRelease.run();
     }
   }
 
@@ -92,7 +92,7 @@ final class NodeHints implements HintSubscription {
     Session session;
     lock.lock();
     try {
-      session = watched;
+      session = watchedSession;
       if (closed || session == null || event.getType() == Watcher.Event.EventType.None) {
         return;
       }
@@ -100,9 +100,9 @@ final class NodeHints implements HintSubscription {
       lock.unlock();
     }
     if (event.getType() == Watcher.Event.EventType.NodeDeleted) {
-      onHint.run();
+      onRelease.run();
     }
-    set(session);
+    setWatch(session);
   }
 
   @Override
@@ -119,7 +119,7 @@ final class NodeHints implements HintSubscription {
         return;
       }
       closed = true;
-      session = watched;
+      session = watchedSession;
     } finally {
       lock.unlock();
     }

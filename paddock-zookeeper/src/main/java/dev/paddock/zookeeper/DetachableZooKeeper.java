@@ -17,17 +17,17 @@ import org.apache.zookeeper.client.ZKClientConfig;
 
 /** A client that can disconnect without closing its session, which would release its locks. */
 @SuppressWarnings("try") // ZooKeeper.close() declares InterruptedException.
-final class LeavingZooKeeper extends ZooKeeper {
-  private static final int TRIES = 50;
+final class DetachableZooKeeper extends ZooKeeper {
+  private static final int MAX_TRIES = 50;
   private static final int PAUSE_MILLIS = 100;
 
-  private LeavingZooKeeper(
+  private DetachableZooKeeper(
       String servers, int sessionTimeout, Watcher watcher, boolean readOnly, ZKClientConfig config)
       throws IOException {
     super(servers, sessionTimeout, watcher, readOnly, config);
   }
 
-  LeavingZooKeeper(String servers, int sessionTimeout, Watcher watcher, HostProvider hosts)
+  DetachableZooKeeper(String servers, int sessionTimeout, Watcher watcher, HostProvider hosts)
       throws IOException {
     super(servers, sessionTimeout, watcher, false, hosts);
   }
@@ -35,12 +35,12 @@ final class LeavingZooKeeper extends ZooKeeper {
   /**
    * Disconnects, and waits a limited time for the threads to end. The session is left to expire.
    */
-  void leave() {
+  void detach() {
     // Replace Curator's watcher, which would see a lost session and start a new one.
     register(event -> {});
     boolean interrupted = false;
     boolean gone = false;
-    for (int i = 0; i < TRIES && !gone; i++) {
+    for (int i = 0; i < MAX_TRIES && !gone; i++) {
       // Repeated, because a send thread that has just connected can overwrite the closed state and
       // keep running. disconnect() would wait for that thread forever.
       getTestable().injectSessionExpiration();
@@ -63,14 +63,14 @@ final class LeavingZooKeeper extends ZooKeeper {
   /** Creates clients for Curator, which may request another client even while it is closing. */
   static final class Factory implements ZookeeperFactory {
     private final ReentrantLock lock = new ReentrantLock();
-    private final Set<LeavingZooKeeper> made = new HashSet<>();
+    private final Set<DetachableZooKeeper> clients = new HashSet<>();
     private boolean ended;
 
     /** Returns false if the application replaced this factory with its own. */
     boolean isInUse() {
       lock.lock();
       try {
-        return !made.isEmpty();
+        return !clients.isEmpty();
       } finally {
         lock.unlock();
       }
@@ -78,18 +78,18 @@ final class LeavingZooKeeper extends ZooKeeper {
 
     /** Detaches all open clients, and rejects further requests for a client. */
     void end() {
-      List<LeavingZooKeeper> left;
+      List<DetachableZooKeeper> left;
       lock.lock();
       try {
         ended = true;
-        left = List.copyOf(made);
-        made.clear();
+        left = List.copyOf(clients);
+        clients.clear();
       } finally {
         lock.unlock();
       }
-      for (LeavingZooKeeper client : left) {
+      for (DetachableZooKeeper client : left) {
         if (client.getState().isAlive()) {
-          client.leave();
+          client.detach();
         }
       }
     }
@@ -114,15 +114,15 @@ final class LeavingZooKeeper extends ZooKeeper {
         if (ended) {
           throw new IllegalStateException("the lease store on ZooKeeper is closed");
         }
-        LeavingZooKeeper client =
-            new LeavingZooKeeper(
+        DetachableZooKeeper client =
+            new DetachableZooKeeper(
                 servers,
                 sessionTimeout,
                 watcher,
                 readOnly,
                 config == null ? new ZKClientConfig() : config);
-        made.removeIf(former -> !former.getState().isAlive());
-        made.add(client);
+        clients.removeIf(former -> !former.getState().isAlive());
+        clients.add(client);
         return client;
       } finally {
         lock.unlock();
