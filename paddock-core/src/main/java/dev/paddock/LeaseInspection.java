@@ -100,7 +100,7 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
   public LeaseInspection beside(LeaseInspection other) {
     if (!name.equals(other.name)) {
       throw new IllegalArgumentException(
-          "a report of the lease " + other.name + " says nothing about the lease " + name);
+          "a report of the lease " + other.name + " cannot be merged with one of " + name);
     }
     List<Node> all = new ArrayList<>(nodes);
     all.addAll(other.nodes);

@@ -136,7 +136,7 @@ public final class FenceTable {
       throw new IllegalStateException(
           "auto-commit is on, so the fence of "
               + resource
-              + " would be open again before anything is written: call setAutoCommit(false), or begin"
+              + " would be unlocked before anything is written: call setAutoCommit(false), or begin"
               + " a transaction");
     }
     FenceOutcome outcome = row.write(connection, token, uniqueId, List.of(resource), List.of());

@@ -91,7 +91,7 @@ public final class FencedRow {
       throw new IllegalArgumentException(
           "the name of a "
               + what
-              + " may hold letters, digits, _ and $, and dots between parts; is \""
+              + " may contain only letters, digits, _, $ and dots between parts, but is \""
               + name
               + "\"");
     }
@@ -155,7 +155,7 @@ public final class FencedRow {
     public FencedRow build() {
       if (keys.isEmpty()) {
         throw new IllegalStateException(
-            "no key of " + table + " was named: call key(\"id\") with its unique columns");
+            "no key of " + table + " was set: call key(\"id\") with its unique columns");
       }
       return new FencedRow(table, List.copyOf(keys), List.copyOf(values), fence, owner);
     }

@@ -57,7 +57,7 @@ final class HandlerCalls {
       return queued != null
           ? queued.done
           : CompletableFuture.failedFuture(
-              new RejectedExecutionException("too many calls wait for the customHandler"));
+              new RejectedExecutionException("too many calls are waiting for the customHandler"));
     }
     var unused =
         call.done.whenComplete(

@@ -59,7 +59,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
       client.start();
     } else if (client.getState() != CuratorFrameworkState.STARTED) {
       throw new StoreException(
-          "the application's client of ZooKeeper is not started, or closed: start it first",
+          "the application's ZooKeeper client is closed or has not been started: start it first",
           null,
           false);
     }

@@ -173,7 +173,7 @@ public final class LeaseEngine {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      LOGGER.log(System.Logger.Level.WARNING, "a callback of a lease threw", e);
+      LOGGER.log(System.Logger.Level.WARNING, "a lease callback failed", e);
     }
   }
 
@@ -204,7 +204,7 @@ public final class LeaseEngine {
               + min
               + " and "
               + max
-              + " with leases by "
+              + " on "
               + store().kind()
               + ", is "
               + time);
@@ -458,7 +458,7 @@ public final class LeaseEngine {
             if (env.nanoTime() - since < gateway.timeoutMillis() * 1_000_000L) {
               attempt(name, options, waiting, null, since, answer);
             } else {
-              failAcquire(name, "kept meeting other requests, and nobody got it", answer);
+              failAcquire(name, "kept colliding with other requests, and nobody got it", answer);
             }
           } else if (reply != null) {
             handleReply(request, reply, sentNanos, sentWallMillis, answer);

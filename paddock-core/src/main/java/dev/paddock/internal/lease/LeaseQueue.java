@@ -27,12 +27,12 @@ final class LeaseQueue {
    * process. A caller that joins during a request is announced by an extra attempt: right after the
    * grant or, on a store that supports handovers, right before the release.
    *
-   * A notification that arrives during an attempt may be newer than a refusal, so it triggers another
-   * attempt. After a grant it is ignored, because nobody can have released the new lease yet.
+   * A notification that arrives during an attempt may be newer than a refusal, so it triggers a
+   * retry. After a grant it is ignored, because nobody can have released the new lease yet.
    *
-   * If the store keeps commands in order, a released lease is handed to the next local waiter: twice
-   * in a row, or for one time slice if holds are short. Then other processes go first. After a grant
-   * the subscription lingers briefly, so that a busy lock does not resubscribe each time.
+   * If the store keeps commands in order, a released lease goes to the next local waiter: twice
+   * in a row, or for one time slice if holds are short. Then other processes go first. After a
+   * grant the subscription lingers briefly, so that a busy lock does not resubscribe each time.
    *
    * State changes only in serialized tasks. Those never run application code: they complete futures
    * that wake a blocked thread or continue on the executor.
