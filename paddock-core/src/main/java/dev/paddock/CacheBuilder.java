@@ -797,7 +797,7 @@ public final class CacheBuilder<K, V> {
   public <K1 extends K> Cache<K1, V> build() {
     Duration ttl = or(timeToLive, Duration.ofMinutes(5));
     Duration stale = or(serveStaleFor, Duration.ZERO);
-    Duration cap = or(leaseCap, Duration.ofMinutes(5));
+    Duration cap = or(leaseCap, Limits.MAX_DEFAULT_LEASE_CAP);
     Duration usualFloor =
         leaseTime == null ? min(Duration.ofSeconds(1), cap) : Duration.ofMillis(100);
     Duration floor = or(leaseFloor, usualFloor);
@@ -813,9 +813,8 @@ public final class CacheBuilder<K, V> {
     boolean renewed = or(renewal, Boolean.TRUE);
     Duration lease = leaseTime;
     if (lease == null) {
-      if (leaseCap == null && renewed && wait.compareTo(floor) > 0) {
-        // A waiter must outlast the lease of a loader that crashed, and then another load.
-        cap = min(max(wait.multipliedBy(2).dividedBy(5), floor), cap);
+      if (leaseCap == null && renewed) {
+        cap = Limits.defaultLeaseCap(wait, floor);
       }
       lease = min(max(Duration.ofSeconds(10), floor), cap);
     } else if (lease.compareTo(floor) < 0 || lease.compareTo(cap) > 0) {

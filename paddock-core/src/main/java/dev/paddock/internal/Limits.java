@@ -8,11 +8,14 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.KeyFormats;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Range checks for options. Each returns its value or throws {@link IllegalArgumentException}. */
+/**
+ * Limits of options. Each range check returns its value or throws {@link IllegalArgumentException}.
+ */
 public final class Limits {
   /** The longest tag, in bytes of UTF-8. */
   public static final int MAX_TAG_BYTES = 255;
@@ -20,11 +23,23 @@ public final class Limits {
   /** The most tags that a loader, or a call, can give a value. */
   public static final int MAX_TAGS = 16;
 
+  public static final Duration MAX_DEFAULT_LEASE_CAP = Duration.ofMinutes(5);
+
   private static final Duration ONE_MILLI = Duration.ofMillis(1);
   private static final Duration TEN_YEARS = Duration.ofDays(3650);
   private static final Duration ONE_DAY = Duration.ofDays(1);
 
   private Limits() {}
+
+  /** Returns the cap for adaptive leases when the cache sets no {@code leaseCap}. */
+  public static Duration defaultLeaseCap(Duration maxWait, Duration floor) {
+    if (maxWait.compareTo(floor) <= 0) {
+      return MAX_DEFAULT_LEASE_CAP;
+    }
+    // A waiter must outlast the lease of a loader that crashed, and then another load.
+    Duration cap = Collections.max(List.of(maxWait.multipliedBy(2).dividedBy(5), floor));
+    return Collections.min(List.of(cap, MAX_DEFAULT_LEASE_CAP));
+  }
 
   public static Duration timeToLive(Duration value, String option) {
     return between(value, option, ONE_MILLI, TEN_YEARS);

@@ -9,12 +9,14 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Numbers;
+import dev.paddock.internal.Limits;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -228,6 +230,8 @@ public final class AdviseCommand implements Callable<Integer> {
     double loadP99 = p99 != null ? p99 : Math.max(loadP50, Double.isNaN(p99Seen) ? 0 : p99Seen);
     kind = mode != null ? mode : kind;
     double wait = maxWait != null ? maxWait : kind == Mode.NATIVE ? 5 : 30;
+    Duration defaultCap =
+        Limits.defaultLeaseCap(Seconds.toDuration(wait), Seconds.toDuration(leaseFloor));
     Advice advice;
     try {
       advice =
@@ -241,7 +245,7 @@ public final class AdviseCommand implements Callable<Integer> {
                   wait,
                   beta,
                   leaseFloor,
-                  leaseCap != null ? leaseCap : Workload.defaultCap(wait, leaseFloor)),
+                  leaseCap != null ? leaseCap : defaultCap.toNanos() / 1e9),
               kind,
               notes);
     } catch (IllegalArgumentException e) {

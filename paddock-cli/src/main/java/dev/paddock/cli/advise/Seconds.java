@@ -7,6 +7,7 @@ package dev.paddock.cli.advise;
 import dev.paddock.cli.tool.Durations;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 
@@ -16,6 +17,10 @@ final class Seconds implements ITypeConverter<Double> {
   @Override
   public Double convert(String text) {
     return new Durations().convert(text).toNanos() / 1e9;
+  }
+
+  static Duration toDuration(double seconds) {
+    return Duration.ofNanos(Math.round(seconds * 1e9));
   }
 
   /** Formats a duration with about three significant digits. */

@@ -51,11 +51,6 @@ record Workload(
     }
   }
 
-  /** The cap of a cache that sets none, as in {@link dev.paddock.CacheBuilder#leaseCap}. */
-  static double defaultCap(double maxWait, double leaseFloor) {
-    return maxWait > leaseFloor ? Math.min(Math.max(0.4 * maxWait, leaseFloor), 300) : 300;
-  }
-
   private static void requirePositive(String option, double value) {
     if (!(value > 0) || Double.isInfinite(value)) {
       throw new IllegalArgumentException(option + " must be greater than 0, is " + value);

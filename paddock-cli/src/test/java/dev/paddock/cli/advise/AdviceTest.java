@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What is predicted, beside what happens in virtual time to a key asked for at random moments. */
 final class AdviceTest {
   private static Workload workload(double rate, double p50, double p99, double ttl, int processes) {
-    return new Workload(rate, p50, p99, ttl, processes, 5, 0, 1, Workload.defaultCap(5, 1));
+    return new Workload(rate, p50, p99, ttl, processes, 5, 0, 1, 2);
   }
 
   /** Asks at moments of a Poisson process; each request is one of a process at random. */
