@@ -49,7 +49,7 @@ public final class Deadlines {
    */
   public abstract static class Deadline {
     private static final AtomicIntegerFieldUpdater<Deadline> DONE =
-        AtomicIntegerFieldUpdater.newUpdater(Deadline.class, "over");
+        AtomicIntegerFieldUpdater.newUpdater(Deadline.class, "done");
 
     private long atNanos;
     private volatile int done;
