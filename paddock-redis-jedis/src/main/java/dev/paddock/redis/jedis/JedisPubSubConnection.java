@@ -24,8 +24,12 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /** A Jedis pub/sub connection. A dedicated thread reads it, and worker threads write to it. */
 final class JedisPubSubConnection implements PubSubConnection {
-  /* The interval of pings, which keep a connection with subscriptions from timing out. The socket timeout closes a connection that is unused or whose server has vanished. */
+  /**
+   * The interval of pings, which keep a connection with subscriptions from timing out. The socket
+   * timeout closes a connection that is unused or whose server has vanished.
+   */
   private static final long PING_INTERVAL_NANOS = 15_000_000_000L;
+
   private static final int SOCKET_TIMEOUT_MILLIS = 40_000;
 
   @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
