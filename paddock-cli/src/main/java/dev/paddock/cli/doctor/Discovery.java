@@ -179,11 +179,13 @@ final class Discovery {
           checkSentinel(address, known, connection, name);
         }
       } catch (PaddockException e) {
+        String why = String.valueOf(e.getMessage());
+        String advice = AddressOptions.passwordAdvice(why);
         checks.fault(
             "sentinel",
             address,
-            String.valueOf(e.getMessage()),
-            "start it, or remove it from the URI");
+            why,
+            advice.isEmpty() ? "start it, or remove it from the URI" : advice);
       } catch (RedisCommandExecutionException e) {
         checks.fault(
             "sentinel",

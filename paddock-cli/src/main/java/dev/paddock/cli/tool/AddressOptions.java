@@ -138,6 +138,9 @@ public final class AddressOptions {
    * Explains how to pass credentials, or returns an empty string if the error is not about them.
    */
   public static String passwordAdvice(String message) {
+    if (message.contains("authentication with a Sentinel failed")) {
+      return "this tool cannot log in to Sentinels: pass the primary's address to --redis";
+    }
     return message.contains("the user or the password")
             || message.contains("wants a password")
             || message.contains("a user and no password")
