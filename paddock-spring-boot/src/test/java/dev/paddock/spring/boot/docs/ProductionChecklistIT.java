@@ -1,0 +1,144 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.docs;
+
+import static dev.paddock.spring.boot.fixture.Instance.eventually;
+import static dev.paddock.spring.boot.fixture.Library.later;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.paddock.CacheEvent;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.PaddockListener;
+import dev.paddock.spring.boot.fixture.Contexts;
+import dev.paddock.spring.boot.fixture.HeldQuery;
+import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.testkit.RedisServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.dao.QueryTimeoutException;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Runs one application with the properties of docs/operations/rollout.md#production-checklist. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class ProductionChecklistIT {
+  private final AtomicBoolean refreshed = new AtomicBoolean();
+
+  @EnableCaching
+  static class Caching {}
+
+  static class Posts {
+    @Cacheable(cacheNames = "posts", key = "#p0")
+    public String find(String id, Supplier<String> query) {
+      return query.get();
+    }
+
+    @CacheEvict("posts")
+    public void evict(String id) {}
+  }
+
+  @Test
+  void settings_together_boundEveryWaitAndKeepValuesFresh() throws IOException {
+    try (RedisServerProcess redis = RedisServerProcess.start()) {
+      Contexts.withDatabase(Contexts.runner(redis.port()))
+          .withUserConfiguration(Caching.class, Posts.class)
+          .withBean(PaddockListener.class, () -> this::onEvent)
+          .withPropertyValues(Instance.ADOPTED, "spring.cache.redis.time-to-live=1s")
+          .withPropertyValues(checklist())
+          .run(
+              context -> {
+                assertThat(context.getBean(JdbcTemplate.class).getQueryTimeout()).isEqualTo(3);
+                assertThat(context.getBean(HikariDataSource.class).getConnectionTimeout())
+                    .isEqualTo(3000);
+                Posts posts = context.getBean(Posts.class);
+                assertPopularKeyIsRefreshed(posts);
+                assertEvictionStopsALoad(posts);
+                assertWaitersLeaveAHungQuery(posts);
+                assertHungRedisTimesOut(posts, redis);
+              });
+    }
+  }
+
+  private void onEvent(CacheEvent event) {
+    if (event instanceof CacheEvent.Refreshed) {
+      refreshed.set(true);
+    }
+  }
+
+  private void assertPopularKeyIsRefreshed(Posts posts) {
+    eventually(() -> posts.find("popular", () -> "post").equals("post") && refreshed.get());
+  }
+
+  private static void assertEvictionStopsALoad(Posts posts) {
+    HeldQuery query = new HeldQuery(() -> "old");
+    var load = later(() -> posts.find("changed", query));
+    query.awaitRuns(1);
+    posts.evict("changed");
+    query.release();
+
+    assertThat(load.join()).isEqualTo("old");
+    assertThat(posts.find("changed", () -> "new")).isEqualTo("new");
+  }
+
+  private static void assertWaitersLeaveAHungQuery(Posts posts) {
+    HeldQuery query =
+        new HeldQuery(
+            () -> {
+              throw new QueryTimeoutException("the query timed out");
+            });
+    var calls = Stream.generate(() -> later(() -> posts.find("hung", query))).limit(20).toList();
+    try {
+      // Only the first load and its hedges may still hold a thread.
+      eventually(() -> calls.stream().filter(call -> !call.isDone()).count() == query.runs());
+      assertThat(calls)
+          .filteredOn(call -> call.isDone())
+          .hasSizeGreaterThanOrEqualTo(17)
+          .allSatisfy(
+              call ->
+                  assertThatThrownBy(call::join).hasCauseInstanceOf(FillTimeoutException.class));
+    } finally {
+      query.release();
+    }
+    eventually(() -> calls.stream().allMatch(call -> call.isCompletedExceptionally()));
+    assertThat(posts.find("hung", () -> "recovered")).isEqualTo("recovered");
+  }
+
+  private static void assertHungRedisTimesOut(Posts posts, RedisServerProcess redis) {
+    redis.pause();
+    try {
+      assertThatThrownBy(() -> posts.find("popular", () -> "post"))
+          .isInstanceOf(QueryTimeoutException.class)
+          .rootCause()
+          .hasMessageContaining("1 second");
+    } finally {
+      redis.resume();
+    }
+  }
+
+  /** Returns the page's first block of properties. This test runs in modules at two depths. */
+  private static String[] checklist() throws IOException {
+    Path page =
+        Stream.of("..", "../..")
+            .map(root -> Path.of(root, "docs/operations/rollout.md"))
+            .filter(Files::exists)
+            .findFirst()
+            .orElseThrow();
+    return Files.readAllLines(page).stream()
+        .dropWhile(line -> !line.equals("```properties"))
+        .skip(1)
+        .takeWhile(line -> !line.equals("```"))
+        .toArray(String[]::new);
+  }
+}
