@@ -6,30 +6,22 @@ package dev.paddock.docs;
 
 import dev.paddock.BulkResult;
 import dev.paddock.Cache;
-import dev.paddock.CacheBuilder;
 import dev.paddock.CacheEvent;
 import dev.paddock.CallOptions;
 import dev.paddock.Codec;
 import dev.paddock.FenceOutcome;
-import dev.paddock.HotKeys;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
-import dev.paddock.LeaseOutcome;
-import dev.paddock.LeaseRun;
 import dev.paddock.Loader;
 import dev.paddock.Paddock;
 import dev.paddock.jackson.JacksonCodec;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.lettuce.FencedWrites;
-import dev.paddock.redis.lettuce.LettuceRedis;
-import io.lettuce.core.RedisClient;
-import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,8 +38,6 @@ final class DocExamples {
   /** A source of truth. */
   interface Database {
     @Nullable Post findPost(long id);
-
-    @Nullable Post findIfChanged(Post known);
 
     void savePost(Post post);
 
@@ -105,24 +95,6 @@ final class DocExamples {
     return paddock;
   }
 
-  static Paddock connectWithOptions() {
-    Paddock paddock =
-        Paddock.newBuilder()
-            .store("rediss://redis.example.org:6380")
-            .connectTimeout(Duration.ofSeconds(5))
-            .commandTimeout(Duration.ofMillis(500))
-            .build();
-    return paddock;
-  }
-
-  static Paddock ownClient(RedisClient client) {
-    Paddock paddock =
-        Paddock.newBuilder()
-            .store(LettuceRedis.using(client, RedisURI.create("redis://redis.example.org")))
-            .build();
-    return paddock;
-  }
-
   static @Nullable Post firstCache(Paddock paddock, Database database) {
     Cache<Long, Post> posts =
         paddock
@@ -143,21 +115,6 @@ final class DocExamples {
 
   static @Nullable Post loaderOfTheCall(Cache<Long, Post> posts, Database database) {
     Post post = posts.get(42L, id -> database.findPost(id));
-    return post;
-  }
-
-  static @Nullable Post loaderWithContext(Cache<Long, Post> posts, Database database) {
-    Post post =
-        posts.get(
-            42L,
-            (id, context) -> {
-              Post known = context.staleValue();
-              Post loaded = known == null ? database.findPost(id) : database.findIfChanged(known);
-              if (loaded != null && loaded.isDraft()) {
-                context.timeToLive(Duration.ofSeconds(5));
-              }
-              return loaded;
-            });
     return post;
   }
 
@@ -207,41 +164,6 @@ final class DocExamples {
     void warn(String message, @Nullable Object... parameters);
   }
 
-  interface Buffer {
-    void flush(Lease lease);
-  }
-
-  static void waitForIt(LeaseLock lock, LeaseOptions options, Buffer buffer, Log log) {
-    LeaseRun<Void> run =
-        lock.runExclusively(
-            "flush", options.waitTime(Duration.ofSeconds(5)), lease -> buffer.flush(lease));
-    if (run.outcome() != LeaseOutcome.RELEASED) {
-      log.warn("another may have flushed meanwhile: {}", run.outcome());
-    }
-  }
-
-  interface Indexer {
-    boolean step();
-
-    void stop();
-  }
-
-  interface Progress {
-    void save(long token);
-  }
-
-  static void holdIt(LeaseLock lock, LeaseOptions options, Indexer indexer, Progress progress) {
-    Optional<Lease> acquired = lock.tryAcquire("reindex", options);
-    if (acquired.isPresent()) {
-      try (Lease lease = acquired.get()) {
-        lease.onLost(indexer::stop);
-        while (lease.isValid() && indexer.step()) {
-          progress.save(lease.fencingToken());
-        }
-      }
-    }
-  }
-
   static FenceOutcome fenced(
       StatefulRedisConnection<byte[], byte[]> connection, byte[] key, byte[] value, Lease lease) {
     FencedWrite write = FencedWrite.set(key, value, Duration.ofHours(1), lease);
@@ -250,15 +172,9 @@ final class DocExamples {
     return outcome;
   }
 
-  record Product(long id, String name) {}
-
   record Rate(String pair, double value) {}
 
   record PriceList(String shop) {}
-
-  interface ProductDatabase {
-    Product findProduct(long id);
-  }
 
   interface Bank {
     Rate rate(String pair);
@@ -268,35 +184,8 @@ final class DocExamples {
     PriceList prices(String shop);
   }
 
-  static Cache<Long, Product> bulkhead(Paddock paddock, ProductDatabase database) {
-    Cache<Long, Product> products =
-        paddock
-            .cache("products", JacksonCodec.of(Product.class))
-            .maxConcurrentLoads(20)
-            .maxQueuedLoads(200)
-            .loader(database::findProduct)
-            .build();
-    return products;
-  }
-
   static void changedAuthor(Cache<Long, Post> pages, String author) {
     pages.invalidateTag("author:" + author);
-  }
-
-  static Paddock hotKeys(String uri) {
-    HotKeys hotKeys = HotKeys.create();
-    Paddock paddock = Paddock.newBuilder().store(uri).listener(hotKeys).build();
-    tell(hotKeys);
-    return paddock;
-  }
-
-  private static void tell(HotKeys hotKeys) {
-    hotKeys.mostWaitedFor(10).forEach(key -> log(key.key() + " " + key.waitTime()));
-    hotKeys.reset();
-  }
-
-  private static void log(String line) {
-    System.getLogger("example").log(System.Logger.Level.INFO, line);
   }
 
   static Cache<String, Rate> earlyRefresh(Paddock paddock, Bank bank) {
@@ -308,10 +197,6 @@ final class DocExamples {
             .loader(bank::rate)
             .build();
     return rates;
-  }
-
-  static void earlyRefreshAtAPart(CacheBuilder<String, Rate> builder) {
-    builder.earlyRefreshAt(0.8);
   }
 
   static Cache<String, PriceList> failSafe(Paddock paddock, Shop shop) {

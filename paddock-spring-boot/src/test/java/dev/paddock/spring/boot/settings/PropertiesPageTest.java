@@ -79,7 +79,7 @@ final class PropertiesPageTest {
       case "adopt" -> "adopted, coordinated";
       case "coordinate" -> "coordinated";
       case "protection" -> "adopted, cache-aside, coordinated";
-      case "confirm-loads" -> "adopted, cache-aside";
+      case "confirm-loads" -> "adopted, cache-aside, coordinated";
       default -> {
         if (needsValues) {
           yield "adopted, cache-aside, own";
