@@ -291,7 +291,7 @@ final class DoctorIT {
       assertThat(doctor("--redis", group.uri().replace("#mymaster", "#other")).out())
           .contains("it does not monitor a primary named \"other\"");
       assertThat(Ran.run(new LeaseCommand(), "show", "x", "--redis", group.uri()).out())
-          .contains("x: free", "nobody waits");
+          .contains("x: free", "no waiters");
       assertThat(Ran.run(new CacheCommand(), "show", "posts", "1", "--redis", group.uri()).out())
           .contains("posts:1: nothing is stored");
 
@@ -346,7 +346,7 @@ final class DoctorIT {
       Ran well = doctor("--redis", uri);
       assertThat(well.out()).contains("All is well.");
       assertThat(Ran.run(new LeaseCommand(), "show", "x", "--redis", uri).out())
-          .contains("x: free", "nobody waits");
+          .contains("x: free", "no waiters");
       assertThat(Ran.run(new CacheCommand(), "show", "posts", "1", "--redis", uri).out())
           .contains("posts:1: nothing is stored");
 
