@@ -19,6 +19,7 @@ import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.AppKey.Reach;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.UncommittedLoad;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -70,7 +71,7 @@ final class AsideRead<V, E extends Exception> {
   private @Nullable V storeWithoutLease(@Nullable V value) {
     AsideValue<V> result = missed ? key.toStorable(value) : null;
     if (result != null) {
-      key.beforePlainPut();
+      UncommittedLoad.beforePlainPut(key);
       result.write();
     }
     return value;

@@ -143,4 +143,12 @@ public interface Writes {
    * Returns the unconfirmed writes of a key, retrying those that failed, or null if it has none.
    */
   @Nullable Pending pending(byte[] key);
+
+  /** Blocks until a key's {@link #pending} writes end, or half the command timeout has passed. */
+  default void awaitPending(byte[] key) {
+    Pending pending = pending(key);
+    if (pending != null) {
+      pending.settled().join();
+    }
+  }
 }

@@ -112,16 +112,6 @@ public interface AppKey<V> {
    */
   default void onRollback(Runnable step) {}
 
-  /**
-   * Precedes the put of a value that was loaded without a claim. If the caller's transaction has
-   * evicted the key, the value may be uncommitted, so a rollback removes it.
-   */
-  default void beforePlainPut() {
-    if (fenceIfEvicted() && !storesAtCommit()) {
-      onRollback(removal());
-    }
-  }
-
   /** Starts engine work, whose Redis commands this thread may send until {@code done} is true. */
   default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> done) {
     return work.get();

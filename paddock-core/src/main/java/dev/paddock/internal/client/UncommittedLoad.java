@@ -9,7 +9,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
-import dev.paddock.internal.claim.Writes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *       also holds for a confirming load, which runs in place of all later ones.
  * </ul>
  */
-final class UncommittedLoad {
+public final class UncommittedLoad {
   private final AppKey<?> key;
   private final Grant grant;
   private final boolean evicted;
@@ -87,16 +86,25 @@ final class UncommittedLoad {
           sent -> true);
     }
     UncommittedLoad load = new UncommittedLoad(key, grant, evicted, blocking);
-    key.onRollback(runIf(load.mayStay, key.removal()));
+    evictAtRollback(key, load.mayStay);
     return load;
   }
 
-  private static Runnable runIf(AtomicBoolean condition, Runnable step) {
-    return () -> {
-      if (condition.get()) {
-        step.run();
-      }
-    };
+  /** Applies step 3 to a value that was loaded without a claim and is about to be put. */
+  public static void beforePlainPut(AppKey<?> key) {
+    if (key.fenceIfEvicted() && !key.storesAtCommit()) {
+      evictAtRollback(key, new AtomicBoolean(true));
+    }
+  }
+
+  private static void evictAtRollback(AppKey<?> key, AtomicBoolean condition) {
+    Runnable eviction = key.removal();
+    key.onRollback(
+        () -> {
+          if (condition.get()) {
+            eviction.run();
+          }
+        });
   }
 
   /** Returns whether another value was stored first, so the application must skip its write. */
@@ -135,10 +143,7 @@ final class UncommittedLoad {
   void await() {
     if (blocking && (evicted || grant.isInDoubt()) && pending.join()) {
       pending = completedFuture(false);
-      Writes.Pending eviction = Coordinator.of(key.engine()).writes().pending(key.engineKey());
-      if (eviction != null) {
-        eviction.settled().join();
-      }
+      Coordinator.of(key.engine()).writes().awaitPending(key.engineKey());
     }
   }
 

@@ -11,6 +11,7 @@ import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.UncommittedLoad;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import java.nio.ByteBuffer;
@@ -99,7 +100,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
 
   @Override
   public void putPlainly(Runnable put) {
-    beforePlainPut();
+    UncommittedLoad.beforePlainPut(this);
     put.run();
   }
 

@@ -100,10 +100,7 @@ public final class CommitRevocations {
           || own.clears.entrySet().stream()
               .anyMatch(clear -> ranges.contains(clear.getKey()) && clear.getValue().test(key))) {
         each.getKey().fence(List.of(key));
-        Pending fence = Coordinator.of(engine).writes().pending(engineKey);
-        if (fence != null) {
-          fence.settled().join();
-        }
+        Coordinator.of(engine).writes().awaitPending(engineKey);
         return true;
       }
     }
