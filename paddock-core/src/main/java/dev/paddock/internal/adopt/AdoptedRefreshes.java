@@ -6,7 +6,7 @@ package dev.paddock.internal.adopt;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.KeysInUse.KeyState;
-import dev.paddock.internal.adopt.KeysInUse.Sighting;
+import dev.paddock.internal.adopt.KeysInUse.KnownExpiry;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
@@ -52,7 +52,7 @@ final class AdoptedRefreshes implements Refreshes {
   private final Requests requests;
 
   /** For each method, how many more hits inside transactions will trigger the warning. */
-  private final Map<Object, AtomicInteger> untilWarning = new ConcurrentHashMap<>();
+  private final Map<Object, AtomicInteger> hitsUntilWarning = new ConcurrentHashMap<>();
 
   AdoptedRefreshes(EngineContext engine, CacheConfiguration<?, ?> config, Requests requests) {
     this.env = engine.env();
@@ -67,13 +67,17 @@ final class AdoptedRefreshes implements Refreshes {
   public boolean isDue(byte[] key, @Nullable Object method, boolean inTransaction) {
     KeyState state = schedule.key(key);
     warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, ANY_METHOD), inTransaction);
-    return schedule.onHit(state) && !inTransaction && running.hasRoom() && schedule.take(state);
+    return schedule.onHit(state)
+        && !inTransaction
+        && running.hasRoom()
+        && schedule.tryTakeCheck(state);
   }
 
   private void warnIfAlwaysInTransaction(Object method, boolean inTransaction) {
-    AtomicInteger left = untilWarning.get(method);
+    AtomicInteger left = hitsUntilWarning.get(method);
     if (left == null) {
-      left = untilWarning.computeIfAbsent(method, first -> new AtomicInteger(HITS_BEFORE_WARNING));
+      left =
+          hitsUntilWarning.computeIfAbsent(method, first -> new AtomicInteger(HITS_BEFORE_WARNING));
     }
     if (left.get() <= 0) {
       return;
@@ -171,18 +175,18 @@ final class AdoptedRefreshes implements Refreshes {
     private final byte[] hit;
     private final boolean blocking;
     private final long startNanos = env.nanoTime();
-    private final @Nullable Sighting replaced;
+    private final @Nullable KnownExpiry replaced;
     private volatile long grantedNanos;
 
     Refresh(KeyState state, byte[] hit, boolean blocking) {
       this.blocking = blocking;
       this.state = state;
       this.hit = hit;
-      this.replaced = state.sighting;
+      this.replaced = state.expiry;
     }
 
     @Override
-    public boolean isTooLate() {
+    public boolean hasOldValueExpired() {
       return replaced != null && replaced.hasExpired(env.nanoTime());
     }
 
@@ -201,10 +205,10 @@ final class AdoptedRefreshes implements Refreshes {
     @Override
     public boolean accepts(byte[] bytes) {
       long now = env.nanoTime();
-      if (Arrays.equals(bytes, hit) && selfReads.suspects(state, now - grantedNanos, now)) {
+      if (Arrays.equals(bytes, hit) && selfReads.isSelfRead(state, now - grantedNanos, now)) {
         return false;
       }
-      state.doomed = null;
+      state.suspectedSelfRead = null;
       return true;
     }
 

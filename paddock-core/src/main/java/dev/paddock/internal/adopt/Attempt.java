@@ -18,10 +18,10 @@ import java.util.function.Supplier;
  * A write in progress. Callers wait for it for at most half the command timeout.
  *
  * @param outcome completes with false if the command fails
- * @param trustedIfLate whether a reader whose wait times out may trust the stored value
+ * @param trustedOnTimeout whether a reader whose wait times out may trust the stored value
  */
 record Attempt(
-    EngineContext engine, CompletableFuture<?> outcome, long startNanos, boolean trustedIfLate)
+    EngineContext engine, CompletableFuture<?> outcome, long startNanos, boolean trustedOnTimeout)
     implements Writes.Pending {
   private static final long MIN_WAIT_NANOS = 50_000_000L;
 
@@ -64,7 +64,7 @@ record Attempt(
         engine,
         outcome.thenCombine(other.outcome, (mine, ignored) -> mine),
         startNanos,
-        trustedIfLate);
+        trustedOnTimeout);
   }
 
   @Override
@@ -77,7 +77,7 @@ record Attempt(
     CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
     if (engine.isClosed()) {
       // The timer below may never fire.
-      var unused = engine.stopped().thenRun(() -> settled.complete(trustedIfLate));
+      var unused = engine.stopped().thenRun(() -> settled.complete(trustedOnTimeout));
     }
     if (settled.isDone()) {
       return settled;
@@ -85,7 +85,7 @@ record Attempt(
     long left =
         engine.gateway().timeoutMillis() * 500_000L - (engine.env().nanoTime() - startNanos);
     Environment.Timer timer =
-        engine.schedule(() -> settled.complete(trustedIfLate), Math.max(left, MIN_WAIT_NANOS));
+        engine.schedule(() -> settled.complete(trustedOnTimeout), Math.max(left, MIN_WAIT_NANOS));
     var unused = settled.thenRun(timer::cancel);
     return settled;
   }

@@ -21,7 +21,7 @@ final class Clear {
 
   enum State {
     /** The clear has not returned to its caller yet, so readers need not wait for it. */
-    CALLING,
+    FOREGROUND,
     /** The first attempt is running in the background. */
     BACKGROUND,
     /** The clear has failed, and is queued for replay. */
@@ -29,7 +29,7 @@ final class Clear {
     /** The clear will not be replayed. Local readers delete its keys as they come to them. */
     DROPPED,
     /** The clear only revokes leases, and deletes no values. */
-    FENCING
+    REVOKING
   }
 
   final KeyRange range;
@@ -42,12 +42,12 @@ final class Clear {
    * The keys that this process has written or deleted since the clear began. Each maps to whether
    * that write revoked its leases, which a put does not always do.
    */
-  final Map<KeyRange, Boolean> spared = new HashMap<>();
+  final Map<KeyRange, Boolean> exempt = new HashMap<>();
 
   boolean hasLaterPut;
 
   /** A filter of key hashes that narrows the clear; null if it covers all matching keys. */
-  @Nullable BitSet only;
+  @Nullable BitSet keyFilter;
 
   /** Completes with whether the latest attempt succeeded. */
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
@@ -70,11 +70,13 @@ final class Clear {
   }
 
   boolean covers(KeyRange key) {
-    return matches(key) && !spared.containsKey(key) && (only == null || only.get(hash(key)));
+    return matches(key)
+        && !exempt.containsKey(key)
+        && (keyFilter == null || keyFilter.get(hash(key)));
   }
 
   boolean guardsReads() {
-    return state != State.CALLING && state != State.FENCING;
+    return state != State.FOREGROUND && state != State.REVOKING;
   }
 
   boolean isRunning() {
@@ -85,12 +87,12 @@ final class Clear {
   void include(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {
-      only = null;
-      spared.clear();
+      keyFilter = null;
+      exempt.clear();
     } else {
-      spared.remove(dropped);
-      if (only != null) {
-        only.set(hash(dropped));
+      exempt.remove(dropped);
+      if (keyFilter != null) {
+        keyFilter.set(hash(dropped));
       }
     }
   }

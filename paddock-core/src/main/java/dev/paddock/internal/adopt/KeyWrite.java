@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** The latest unconfirmed put or eviction of a key. Guarded by the lock of its {@link Ledger}. */
 final class KeyWrite {
   /** How this process's readers treat the key meanwhile, from least to most strict. */
-  enum Guard {
+  enum ReadGuard {
     /** The write has not returned to its caller yet, so readers need not wait for it. */
     NONE,
     /** Readers wait a short time, and then take what the store has. */
@@ -27,9 +27,9 @@ final class KeyWrite {
   final long sequence;
 
   /** Whether a reader started this eviction because an unconfirmed clear covers the key. */
-  boolean isRepair;
+  boolean startedByReader;
 
-  Guard guard = Guard.NONE;
+  ReadGuard guard = ReadGuard.NONE;
 
   boolean replacedAnother;
 
@@ -51,7 +51,7 @@ final class KeyWrite {
     this.attemptNanos = startNanos;
   }
 
-  void guardAtLeast(Guard least) {
+  void guardAtLeast(ReadGuard least) {
     guard = least.compareTo(guard) > 0 ? least : guard;
   }
 }

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  * hashes, never keys. Races and collisions only cost or delay a request to the store.
  */
 final class KeysInUse {
-  static final int HOT = 8;
+  static final int HOT_HITS = 8;
 
   private static final int SLOTS = 16_384;
-  private static final int WAYS = 4;
+  private static final int SLOTS_PER_SET = 4;
 
   /** How much of its TTL a value had left when this process first learned of it. */
-  record Sighting(long atNanos, long leftNanos) {
+  record KnownExpiry(long atNanos, long leftNanos) {
     boolean hasExpired(long nowNanos) {
       return nowNanos - atNanos >= leftNanos;
     }
@@ -34,11 +34,11 @@ final class KeysInUse {
     /** Whether {@link #checkNanos} is based on the value's TTL or a backoff, not on a guess. */
     volatile boolean scheduled;
 
-    /** The hits since {@link #sinceNanos}, up to {@link #HOT}. */
+    /** The hits since {@link #sinceNanos}, up to {@link #HOT_HITS}. */
     volatile int hits;
 
     volatile long sinceNanos;
-    volatile @Nullable Sighting sighting;
+    volatile @Nullable KnownExpiry expiry;
     volatile long loadNanos;
     volatile int failures;
 
@@ -48,7 +48,7 @@ final class KeysInUse {
     volatile long missNanos;
 
     /** A value that must be left to expire, because its refresh seems to read the cache. */
-    volatile @Nullable Sighting doomed;
+    volatile @Nullable KnownExpiry suspectedSelfRead;
 
     private KeyState(long hash, long nowNanos, long checkNanos) {
       this.hash = hash;
@@ -76,17 +76,17 @@ final class KeysInUse {
    */
   KeyState of(byte[] key, long nowNanos, long firstCheckNanos) {
     long hash = hash(key);
-    int first = (int) hash & (SLOTS - WAYS);
+    int first = (int) hash & (SLOTS - SLOTS_PER_SET);
     int coldest = first;
     int lowest = Integer.MAX_VALUE;
-    for (int slot = first; slot < first + WAYS; slot++) {
+    for (int slot = first; slot < first + SLOTS_PER_SET; slot++) {
       KeyState found = slots.get(slot);
       if (found != null && found.hash == hash) {
         return found;
       }
-      int worth = found == null ? -1 : worth(found, nowNanos);
-      if (worth < lowest) {
-        lowest = worth;
+      int retentionRank = found == null ? -1 : retentionRank(found, nowNanos);
+      if (retentionRank < lowest) {
+        lowest = retentionRank;
         coldest = slot;
       }
     }
@@ -96,9 +96,9 @@ final class KeysInUse {
   }
 
   /** Ranks a key for retention. A key that is long overdue is no longer read, and ranks lowest. */
-  private static int worth(KeyState key, long nowNanos) {
+  private static int retentionRank(KeyState key, long nowNanos) {
     if (key.refreshing) {
-      return HOT + 1;
+      return HOT_HITS + 1;
     }
     long overdue = nowNanos - key.checkNanos.get();
     return overdue > key.checkNanos.get() - key.sinceNanos ? 0 : key.hits;

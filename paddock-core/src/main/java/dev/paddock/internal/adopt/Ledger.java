@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.adopt.Clear.State;
-import dev.paddock.internal.adopt.KeyWrite.Guard;
+import dev.paddock.internal.adopt.KeyWrite.ReadGuard;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.load.CacheParts;
@@ -38,19 +38,19 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 final class Ledger {
   private static final int MAX_CLEARS = 1_000;
-  private static final int MAX_SPARED = 100_000;
+  private static final int MAX_EXEMPT_KEYS = 100_000;
   private static final CompletableFuture<Boolean> IDLE = completedFuture(true);
 
   /** The decision on whether a write may send its command now. */
-  sealed interface Turn {
-    /** Send the command, and then call {@link #sent}. */
-    record Go() implements Turn {}
+  sealed interface SendDecision {
+    /** Send the command, and then call {@link #onSent}. */
+    record Send() implements SendDecision {}
 
     /** Ask again when another command on the key has ended. */
-    record Wait(CompletableFuture<?> busy) implements Turn {}
+    record Wait(CompletableFuture<?> busy) implements SendDecision {}
 
     /** Send nothing, because a later write has superseded this one. */
-    record Skip(CompletableFuture<Boolean> outcome) implements Turn {}
+    record Skip(CompletableFuture<Boolean> outcome) implements SendDecision {}
   }
 
   private final CacheParts<?, ?> cache;
@@ -79,7 +79,7 @@ final class Ledger {
             KeyRange::isPattern);
   }
 
-  <T extends @Nullable Object> T locked(Supplier<T> steps) {
+  <T extends @Nullable Object> T withLock(Supplier<T> steps) {
     lock.lock();
     try {
       return steps.get();
@@ -103,7 +103,7 @@ final class Ledger {
 
   /** Returns a future that completes when all running attempts have ended. */
   CompletableFuture<?> attempts() {
-    return locked(
+    return withLock(
         () ->
             CompletableFuture.allOf(
                 Stream.concat(
@@ -114,16 +114,16 @@ final class Ledger {
 
   /** Returns the background and failed writes, except those through a custom writer. */
   List<KeyWrite> unconfirmedKeys() {
-    return locked(
+    return withLock(
         () ->
             keys.values().stream()
-                .filter(write -> write.guard != Guard.NONE && write.deleter.isDirect())
+                .filter(write -> write.guard != ReadGuard.NONE && write.deleter.isDirect())
                 .toList());
   }
 
   /** Returns the background and queued clears, except those through a custom writer. */
   List<Clear> unconfirmedClears() {
-    return locked(
+    return withLock(
         () ->
             clears.stream()
                 .filter(clear -> clear.state == State.BACKGROUND || clear.state == State.QUEUED)
@@ -134,19 +134,19 @@ final class Ledger {
   // ---------------------------------------------------------------- keys
 
   KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
-    return locked(
+    return withLock(
         () -> {
           KeyWrite write = supersede(key, deleter, isPut);
           if (background) {
-            write.guardAtLeast(isPut ? Guard.WAIT : Guard.DISTRUST);
+            write.guardAtLeast(isPut ? ReadGuard.WAIT : ReadGuard.DISTRUST);
           }
           if (isCleared(key)) {
-            write.guard = Guard.DISTRUST;
+            write.guard = ReadGuard.DISTRUST;
           }
           for (Clear clear : clears) {
-            if (clear.state != State.FENCING && clear.matches(key)) {
+            if (clear.state != State.REVOKING && clear.matches(key)) {
               clear.hasLaterPut |= isPut;
-              spare(clear, key, !isPut);
+              exemptKey(clear, key, !isPut);
             }
           }
           return write;
@@ -157,7 +157,7 @@ final class Ledger {
     KeyWrite write = new KeyWrite(key, deleter, isPut, sequence++, now());
     KeyWrite before = keys.put(key, write);
     write.replacedAnother = before != null;
-    write.guard = before == null ? Guard.NONE : before.guard;
+    write.guard = before == null ? ReadGuard.NONE : before.guard;
     return write;
   }
 
@@ -168,11 +168,11 @@ final class Ledger {
   }
 
   /** Exempts a key from a clear. A clear with too many exemptions is no longer tracked. */
-  private void spare(Clear clear, KeyRange key, boolean revoked) {
+  private void exemptKey(Clear clear, KeyRange key, boolean revoked) {
     if (clear.covers(key)) {
-      clear.spared.put(key, revoked);
+      clear.exempt.put(key, revoked);
     }
-    if (clear.spared.size() > MAX_SPARED) {
+    if (clear.exempt.size() > MAX_EXEMPT_KEYS) {
       clears.remove(clear);
       if (clear.state == State.QUEUED) {
         giveUp(clear);
@@ -181,8 +181,8 @@ final class Ledger {
   }
 
   /** Returns a new eviction of a key if a clear covers it and nobody is deleting it yet. */
-  @Nullable KeyWrite repair(KeyRange key) {
-    return locked(
+  @Nullable KeyWrite evictIfCleared(KeyRange key) {
+    return withLock(
         () -> {
           KeyWrite current = keys.get(key);
           for (Clear clear : clears) {
@@ -190,8 +190,8 @@ final class Ledger {
                 && clear.covers(key)
                 && (current == null || current.sequence < clear.sequence)) {
               KeyWrite write = supersede(key, clear.deleter, false);
-              write.isRepair = true;
-              write.guard = Guard.DISTRUST;
+              write.startedByReader = true;
+              write.guard = ReadGuard.DISTRUST;
               return write;
             }
           }
@@ -200,13 +200,13 @@ final class Ledger {
   }
 
   /** Hands a key from a running pattern revocation to the caller; null if none covers it. */
-  @Nullable Deleter takeFromFences(KeyRange key) {
-    return locked(
+  @Nullable Deleter takeOverRevocation(KeyRange key) {
+    return withLock(
         () -> {
           Deleter found = null;
           for (Clear clear : clears) {
-            if (clear.state == State.FENCING && clear.covers(key)) {
-              spare(clear, key, true);
+            if (clear.state == State.REVOKING && clear.covers(key)) {
+              exemptKey(clear, key, true);
               found = clear.deleter;
             }
           }
@@ -220,7 +220,7 @@ final class Ledger {
 
   /** Starts another attempt at a failed write. Returns false if it needs none. */
   boolean restart(KeyWrite write) {
-    return locked(
+    return withLock(
         () -> {
           boolean due = write.failed && write.attempt.isDone();
           if (due) {
@@ -235,32 +235,32 @@ final class Ledger {
    * Decides whether a write may be sent now. A later eviction does not supersede an earlier one
    * that is ready, or a steady stream of evictions would never delete the key.
    */
-  Turn turn(KeyWrite write) {
-    return locked(
+  SendDecision decide(KeyWrite write) {
+    return withLock(
         () -> {
           KeyWrite latest = keys.get(write.key);
-          CompletableFuture<?> busy = busy(write.key);
+          CompletableFuture<?> busy = runningCommands(write.key);
           if (latest == null) {
-            return new Turn.Skip(completedFuture(!isCleared(write.key)));
+            return new SendDecision.Skip(completedFuture(!isCleared(write.key)));
           }
           if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
-            return new Turn.Skip(latest.attempt);
+            return new SendDecision.Skip(latest.attempt);
           }
           if (!busy.isDone()) {
-            return new Turn.Wait(busy);
+            return new SendDecision.Wait(busy);
           }
           sending.put(write.key, new CompletableFuture<>());
-          return new Turn.Go();
+          return new SendDecision.Send();
         });
   }
 
-  void sent(KeyWrite write) {
-    requireNonNull(locked(() -> sending.remove(write.key))).complete(true);
+  void onSent(KeyWrite write) {
+    requireNonNull(withLock(() -> sending.remove(write.key))).complete(true);
   }
 
   /** Completes when the background commands that are changing a key's value have ended. */
-  CompletableFuture<?> busy(KeyRange key) {
-    return locked(
+  CompletableFuture<?> runningCommands(KeyRange key) {
+    return withLock(
         () -> {
           CompletableFuture<?> busy = sending.getOrDefault(key, IDLE);
           for (Clear clear : clears) {
@@ -276,10 +276,10 @@ final class Ledger {
     run(
         () -> {
           if (keys.remove(write.key, write)) {
-            if (write.isRepair) {
+            if (write.startedByReader) {
               clears.stream()
                   .filter(clear -> clear.sequence < write.sequence)
-                  .forEach(clear -> spare(clear, write.key, true));
+                  .forEach(clear -> exemptKey(clear, write.key, true));
             }
             dequeue(write.key, true);
           }
@@ -290,16 +290,16 @@ final class Ledger {
    * Queues a failed write for replay unless it is superseded. Returns false if there is no room.
    */
   boolean failed(KeyWrite write, @Nullable String digest, Throwable failure) {
-    return locked(
+    return withLock(
         () -> {
           KeyWrite latest = keys.get(write.key);
           if (latest != null) {
-            latest.guard = Guard.DISTRUST;
+            latest.guard = ReadGuard.DISTRUST;
           }
           if (latest != write || write.failed) {
             return true;
           }
-          if (write.isRepair && !write.replacedAnother) {
+          if (write.startedByReader && !write.replacedAnother) {
             keys.remove(write.key);
             return true;
           }
@@ -314,7 +314,7 @@ final class Ledger {
 
   /** Starts tracking a clear. Beyond {@link #MAX_CLEARS}, it runs untracked, as in plain Spring. */
   Clear add(KeyRange range, Deleter deleter, State state) {
-    return locked(
+    return withLock(
         () -> {
           Clear clear = new Clear(range, deleter, sequence++, state);
           if (clears.size() < MAX_CLEARS) {
@@ -326,43 +326,44 @@ final class Ledger {
 
   /** Returns the keys whose background or failed puts could reach Redis after the clear. */
   List<KeyRange> putsWithin(Clear clear) {
-    return locked(
+    return withLock(
         () ->
             keys.values().stream()
                 .filter(
-                    write -> write.isPut && write.guard != Guard.NONE && clear.matches(write.key))
+                    write ->
+                        write.isPut && write.guard != ReadGuard.NONE && clear.matches(write.key))
                 .map(write -> write.key)
                 .toList());
   }
 
   boolean hasBackgroundPut(KeyRange range) {
     Predicate<KeyRange> covered = range.isPattern() ? range.matcher() : range::equals;
-    return locked(
+    return withLock(
         () ->
             (range.isPattern() ? keys.values().stream() : Stream.ofNullable(keys.get(range)))
                 .anyMatch(
                     write ->
                         write.isPut
-                            && write.guard != Guard.NONE
+                            && write.guard != ReadGuard.NONE
                             && !write.attempt.isDone()
                             && covered.test(write.key)));
   }
 
   boolean mayChange(KeyRange key) {
-    return locked(
+    return withLock(
         () -> {
           KeyWrite latest = keys.get(key);
-          return (latest != null && latest.guard != Guard.NONE) || isCleared(key);
+          return (latest != null && latest.guard != ReadGuard.NONE) || isCleared(key);
         });
   }
 
   @Nullable Clear queuedClear(KeyRange range) {
-    return locked(() -> last(range, State.QUEUED));
+    return withLock(() -> latestClear(range, State.QUEUED));
   }
 
   /** Starts another attempt at a queued clear. Returns false if one is running. */
   boolean restart(Clear clear) {
-    return locked(
+    return withLock(
         () -> {
           boolean due = !clear.isRunning();
           if (due) {
@@ -372,7 +373,7 @@ final class Ledger {
         });
   }
 
-  private @Nullable Clear last(KeyRange range, State state) {
+  private @Nullable Clear latestClear(KeyRange range, State state) {
     Clear found = null;
     for (Clear clear : clears) {
       found = clear.state == state && clear.range.equals(range) ? clear : found;
@@ -382,11 +383,11 @@ final class Ledger {
 
   /** Begins a batch, and returns its keys that have not been written since the clear began. */
   List<KeyRange> beginBatch(Clear clear, List<KeyRange> found) {
-    return locked(
+    return withLock(
         () -> {
           boolean givenUp = clear.state == State.DROPPED;
           List<KeyRange> due =
-              found.stream().filter(key -> !givenUp && !clear.spared.containsKey(key)).toList();
+              found.stream().filter(key -> !givenUp && !clear.exempt.containsKey(key)).toList();
           clear.batch = new HashSet<>(due)::contains;
           clear.batchEnded = new CompletableFuture<>();
           return due;
@@ -394,8 +395,8 @@ final class Ledger {
   }
 
   /** Begins a clear that cannot skip keys. Returns false if it would delete a later put. */
-  boolean beginWhole(Clear clear) {
-    return locked(
+  boolean beginUnfilteredClear(Clear clear) {
+    return withLock(
         () -> {
           if (clear.hasLaterPut) {
             giveUp(clear);
@@ -408,7 +409,7 @@ final class Ledger {
   }
 
   void endBatch(Clear clear) {
-    locked(
+    withLock(
             () -> {
               clear.batch = key -> false;
               return clear.batchEnded;
@@ -418,10 +419,10 @@ final class Ledger {
 
   private void giveUp(Clear clear) {
     clear.state = State.DROPPED;
-    if (last(clear.range, State.QUEUED) == null) {
+    if (latestClear(clear.range, State.QUEUED) == null) {
       dequeue(clear.range, false);
     }
-    cache.events().invalidationOverflow(shown(clear.range), false);
+    cache.events().invalidationOverflow(toStoreKey(clear.range), false);
   }
 
   void succeeded(Clear clear) {
@@ -432,7 +433,7 @@ final class Ledger {
           }
           clears.remove(clear);
           removeCoveredBy(clear);
-          if (last(clear.range, State.QUEUED) == null) {
+          if (latestClear(clear.range, State.QUEUED) == null) {
             dequeue(clear.range, true);
           }
           if (clears.stream().noneMatch(other -> other.state == State.DROPPED)) {
@@ -451,12 +452,12 @@ final class Ledger {
 
   /** Queues a clear. Returns false if there is no room for it. */
   boolean failed(Clear clear, Throwable failure) {
-    return locked(
+    return withLock(
         () -> {
           if (clear.state == State.QUEUED || clear.state == State.DROPPED) {
             return true;
           }
-          Clear other = last(clear.range, State.QUEUED);
+          Clear other = latestClear(clear.range, State.QUEUED);
           if (other != null && other.sequence > clear.sequence) {
             clears.remove(clear);
             return true;
@@ -468,7 +469,7 @@ final class Ledger {
           // The clear skips keys with later writes, so their readers must wait for those writes.
           keys.values().stream()
               .filter(write -> clear.matches(write.key))
-              .forEach(write -> write.guard = Guard.DISTRUST);
+              .forEach(write -> write.guard = ReadGuard.DISTRUST);
           removeCoveredBy(clear);
           return true;
         });
@@ -488,7 +489,7 @@ final class Ledger {
     cache
         .events()
         .invalidationQueued(
-            shown(range),
+            toStoreKey(range),
             "a write failed with "
                 + root.getClass().getName()
                 + " and will be replayed as an eviction");
@@ -499,7 +500,7 @@ final class Ledger {
     if (queue.contains(range)) {
       queue.supersede(range).run();
       if (replayed) {
-        cache.events().invalidationReplayed(shown(range));
+        cache.events().invalidationReplayed(toStoreKey(range));
       }
       if (queue.isEmpty()) {
         cache.events().replayQueueEmpty();
@@ -513,7 +514,7 @@ final class Ledger {
    */
   boolean overflow(
       KeyRange range, Deleter deleter, Deleter.@Nullable Scope scope, Runnable forget) {
-    return locked(
+    return withLock(
         () -> {
           boolean cleared =
               scope != null && scope.exclusive() && queueClear(scope.range(), deleter);
@@ -524,7 +525,7 @@ final class Ledger {
                 deleter);
           }
           forget.run();
-          cache.events().invalidationOverflow(shown(range), cleared);
+          cache.events().invalidationOverflow(toStoreKey(range), cleared);
           return cleared;
         });
   }
@@ -541,10 +542,10 @@ final class Ledger {
   }
 
   private void drop(KeyRange range, KeyRange scope, Deleter deleter) {
-    Clear dropped = last(scope, State.DROPPED);
+    Clear dropped = latestClear(scope, State.DROPPED);
     if (dropped == null) {
       dropped = new Clear(scope, deleter, sequence++, State.DROPPED);
-      dropped.only = new BitSet();
+      dropped.keyFilter = new BitSet();
       dropped.attempt.complete(false);
       clears.add(dropped);
     }
@@ -559,7 +560,7 @@ final class Ledger {
     clears.remove(clear);
   }
 
-  StoreKey shown(KeyRange range) {
+  StoreKey toStoreKey(KeyRange range) {
     return StoreKey.of(cache.space().prefix(), range.bytes());
   }
 

@@ -8,8 +8,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.adopt.Clear.State;
-import dev.paddock.internal.adopt.KeyWrite.Guard;
-import dev.paddock.internal.adopt.Ledger.Turn;
+import dev.paddock.internal.adopt.KeyWrite.ReadGuard;
+import dev.paddock.internal.adopt.Ledger.SendDecision;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
@@ -81,7 +81,7 @@ final class OrderedWrites implements Writes {
   @Override
   public Write begin(Change change) {
     revocations.detachInProcess(change.range());
-    return change.range().isPattern() ? new CallersClear(change) : new CallersWrite(change);
+    return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
   }
 
   @Override
@@ -124,11 +124,11 @@ final class OrderedWrites implements Writes {
     }
   }
 
-  private final class CallersWrite implements Write {
+  private final class ForegroundWrite implements Write {
     private final Change change;
     private final KeyWrite write;
 
-    CallersWrite(Change change) {
+    ForegroundWrite(Change change) {
       this.change = change;
       this.write = ledger.add(change.range(), change.deleter(), change.value() != null, false);
     }
@@ -140,7 +140,7 @@ final class OrderedWrites implements Writes {
 
     @Override
     public CompletableFuture<?> turn() {
-      CompletableFuture<?> busy = ledger.busy(write.key);
+      CompletableFuture<?> busy = ledger.runningCommands(write.key);
       return busy.isDone() ? busy : new Attempt(cache.engine(), busy).settled();
     }
 
@@ -155,25 +155,25 @@ final class OrderedWrites implements Writes {
 
     @Override
     public void succeeded() {
-      ended(write, null, null);
+      recordOutcome(write, null, null);
     }
 
     @Override
     public boolean failed(Throwable failure) {
-      return ended(write, change.value(), failure);
+      return recordOutcome(write, change.value(), failure);
     }
   }
 
-  private final class CallersClear implements Write {
+  private final class ForegroundClear implements Write {
     private final Change change;
     private final Clear clear;
     private final CompletableFuture<?> earlierPuts;
 
-    CallersClear(Change change) {
+    ForegroundClear(Change change) {
       this.change = change;
       List<Runnable> steps = new ArrayList<>();
       List<CompletableFuture<?>> evictions = new ArrayList<>();
-      this.clear = register(change, State.CALLING, steps, evictions);
+      this.clear = register(change, State.FOREGROUND, steps, evictions);
       this.earlierPuts = CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
       steps.forEach(Runnable::run);
     }
@@ -198,7 +198,7 @@ final class OrderedWrites implements Writes {
 
     @Override
     public void succeeded() {
-      ended(clear, null);
+      recordOutcome(clear, null);
     }
 
     @Override
@@ -209,7 +209,7 @@ final class OrderedWrites implements Writes {
 
     @Override
     public boolean failed(Throwable failure) {
-      return ended(clear, failure);
+      return recordOutcome(clear, failure);
     }
   }
 
@@ -226,7 +226,7 @@ final class OrderedWrites implements Writes {
     revocations.detachInProcess(change.range());
     if (!change.range().isPattern()) {
       KeyWrite write = ledger.add(change.range(), change.deleter(), false, true);
-      if (revocations.canEvict(change) && ledger.turn(write) instanceof Turn.Go) {
+      if (revocations.canEvict(change) && ledger.decide(write) instanceof SendDecision.Send) {
         sendNow(write, null, () -> revocations.evict(change));
       } else {
         startEviction(write, change.own());
@@ -245,7 +245,7 @@ final class OrderedWrites implements Writes {
    */
   private Clear register(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
-    return ledger.locked(
+    return ledger.withLock(
         () -> {
           Clear clear = ledger.add(change.range(), change.deleter(), state);
           Set<KeyRange> keys = new LinkedHashSet<>(ledger.putsWithin(clear));
@@ -284,17 +284,17 @@ final class OrderedWrites implements Writes {
           if (failure == null || (change.value() != null && own.isEmpty())) {
             send(write, change.value(), command);
           } else {
-            ended(write, change.value(), failure);
+            recordOutcome(write, change.value(), failure);
           }
         },
         next);
   }
 
   private void send(KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    Turn turn = ledger.turn(write);
-    if (turn instanceof Turn.Skip skip) {
+    SendDecision decision = ledger.decide(write);
+    if (decision instanceof SendDecision.Skip skip) {
       skip.outcome().thenAccept(write.attempt::complete);
-    } else if (turn instanceof Turn.Wait wait) {
+    } else if (decision instanceof SendDecision.Wait wait) {
       wait.busy().thenRunAsync(() -> send(write, value, command), executor);
     } else {
       sendNow(write, value, command);
@@ -306,13 +306,14 @@ final class OrderedWrites implements Writes {
     Attempt.call(command)
         .whenComplete(
             (ignored, failure) -> {
-              ledger.sent(write);
-              ended(write, value, failure);
+              ledger.onSent(write);
+              recordOutcome(write, value, failure);
             });
   }
 
   /** Records a write's outcome. Returns true if it failed and will be replayed. */
-  private boolean ended(KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
+  private boolean recordOutcome(
+      KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
       ledger.succeeded(write);
@@ -346,18 +347,18 @@ final class OrderedWrites implements Writes {
     revoked
         .thenCompose(
             ignored ->
-                clear.deleter.isDirect() || ledger.beginWhole(clear)
+                clear.deleter.isDirect() || ledger.beginUnfilteredClear(clear)
                     ? Attempt.call(() -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
                         .thenApply(deleted -> true)
                     : DONE)
         .whenComplete(
             (ignored, failure) -> {
               sweep.endBatch();
-              ended(clear, failure);
+              recordOutcome(clear, failure);
             });
   }
 
-  private boolean ended(Clear clear, @Nullable Throwable failure) {
+  private boolean recordOutcome(Clear clear, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
       ledger.succeeded(clear);
@@ -404,12 +405,12 @@ final class OrderedWrites implements Writes {
     }
     KeyRange key = KeyRange.key(bytes);
     Attempt fence = revocations.pending(key);
-    KeyWrite repair = ledger.repair(key);
+    KeyWrite repair = ledger.evictIfCleared(key);
     if (repair != null) {
       startEviction(repair, List.of());
     }
     KeyWrite write = repair != null ? repair : ledger.latest(key);
-    if (write == null || ledger.locked(() -> write.guard == Guard.NONE)) {
+    if (write == null || ledger.withLock(() -> write.guard == ReadGuard.NONE)) {
       return fence;
     }
     Attempt attempt = retry(write, write.deleter);
@@ -422,10 +423,13 @@ final class OrderedWrites implements Writes {
       startEviction(write, revoker, List.of());
     }
     // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
-    return ledger.locked(
+    return ledger.withLock(
         () ->
             new Attempt(
-                cache.engine(), write.attempt, write.attemptNanos, write.guard != Guard.DISTRUST));
+                cache.engine(),
+                write.attempt,
+                write.attemptNanos,
+                write.guard != ReadGuard.DISTRUST));
   }
 
   private CompletionStage<?> replay(KeyRange range) {
@@ -466,7 +470,7 @@ final class OrderedWrites implements Writes {
           spare
               .revoke(List.of(write.key, write.key.twin()))
               .thenCompose(revoked -> spare.delete(key, write.digest))
-              .thenRun(() -> ended(write, null, null)));
+              .thenRun(() -> recordOutcome(write, null, null)));
     }
     for (Clear clear : ledger.unconfirmedClears()) {
       byte[] pattern = clear.range.bytes();
@@ -474,7 +478,7 @@ final class OrderedWrites implements Writes {
           spare
               .revokeAll(pattern, key -> false)
               .thenCompose(revoked -> spare.deleteAll(pattern, batchesOf(clear)))
-              .thenRun(() -> ended(clear, null)));
+              .thenRun(() -> recordOutcome(clear, null)));
     }
     return CompletableFuture.allOf(
         all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));

@@ -9,7 +9,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.KeysInUse.KeyState;
-import dev.paddock.internal.adopt.KeysInUse.Sighting;
+import dev.paddock.internal.adopt.KeysInUse.KnownExpiry;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.load.LoadTimes;
 import dev.paddock.spi.Environment;
@@ -32,29 +32,29 @@ final class RefreshSchedule {
   private static final int MAX_DOUBLINGS = 5;
 
   /** Keeps sums of times far from an overflow. */
-  private static final Duration LONGEST = Duration.ofDays(3_650);
+  private static final Duration MAX_TTL = Duration.ofDays(3_650);
 
   private final Environment env;
   private final double beta;
-  private final double part;
+  private final double refreshFraction;
   private final long minBackoffNanos;
   private final long maxLoadNanos;
   private final KeysInUse keys = new KeysInUse();
   private final LoadTimes loads = new LoadTimes();
 
   /** The TTL that was seen last, which stands in for that of keys not seen before. */
-  private volatile long usualTtlNanos;
+  private volatile long lastTtlNanos;
 
   RefreshSchedule(Environment env, CacheConfiguration<?, ?> config) {
     this.env = env;
     this.beta = config.earlyRefresh();
-    this.part = config.earlyRefreshAt();
+    this.refreshFraction = config.earlyRefreshAt();
     this.minBackoffNanos = Math.max(SECOND_NANOS, config.coolDown().toNanos());
     this.maxLoadNanos = config.maxLoadTime().toNanos();
   }
 
   static long nanos(Duration timeToLive) {
-    return (timeToLive.compareTo(LONGEST) > 0 ? LONGEST : timeToLive).toNanos();
+    return (timeToLive.compareTo(MAX_TTL) > 0 ? MAX_TTL : timeToLive).toNanos();
   }
 
   KeyState key(byte[] key) {
@@ -63,7 +63,7 @@ final class RefreshSchedule {
 
   /** Returns the delay after which a value that exists now is due, whatever its age. */
   private long firstCheckNanos() {
-    return (long) ((double) usualTtlNanos * part);
+    return (long) ((double) lastTtlNanos * refreshFraction);
   }
 
   /**
@@ -73,18 +73,18 @@ final class RefreshSchedule {
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost hit only delays a request.
   boolean onHit(KeyState key) {
     long now = env.nanoTime();
-    if (key.hits < KeysInUse.HOT) {
-      if (beta > 0 && usualTtlNanos > 0 && now - key.sinceNanos > usualTtlNanos) {
+    if (key.hits < KeysInUse.HOT_HITS) {
+      if (beta > 0 && lastTtlNanos > 0 && now - key.sinceNanos > lastTtlNanos) {
         forget(key);
       }
       key.hits++;
     }
-    boolean hot = key.hits >= KeysInUse.HOT;
+    boolean hot = key.hits >= KeysInUse.HOT_HITS;
     return now - key.checkNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
   }
 
   /** Returns true for one of the callers that have found the key due. */
-  boolean take(KeyState key) {
+  boolean tryTakeCheck(KeyState key) {
     long now = env.nanoTime();
     long check = key.checkNanos.get();
     if (key.scheduled && now - check < 0) {
@@ -98,7 +98,7 @@ final class RefreshSchedule {
   /** Returns how long before its expiry a value becomes due for a refresh. */
   private long windowNanos(KeyState key, long ttlNanos) {
     if (beta == 0) {
-      return (long) ((double) ttlNanos * (1 - part));
+      return (long) ((double) ttlNanos * (1 - refreshFraction));
     }
     long load = Math.max(key.loadNanos, MILLISECONDS.toNanos(loads.usualMillis()));
     long window = Math.max(MIN_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_LOADS * load);
@@ -108,11 +108,11 @@ final class RefreshSchedule {
   /** Schedules the next check from a value's remaining TTL, which is 0 if it never expires. */
   void onExpiry(KeyState key, long leftNanos, long ttlNanos) {
     if (ttlNanos > 0) {
-      usualTtlNanos = ttlNanos;
+      lastTtlNanos = ttlNanos;
     }
     key.failures = 0;
-    key.sighting = leftNanos == 0 ? null : new Sighting(env.nanoTime(), leftNanos);
-    checkIn(key, leftNanos == 0 ? NO_EXPIRY_NANOS : untilDue(key, leftNanos, ttlNanos));
+    key.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
+    scheduleCheck(key, leftNanos == 0 ? NO_EXPIRY_NANOS : untilDue(key, leftNanos, ttlNanos));
   }
 
   /** Returns the delay until a refresh. A value near expiry may be new and have a short TTL. */
@@ -120,7 +120,9 @@ final class RefreshSchedule {
     double asNew =
         beta > 0
             ? (double) leftNanos / 2
-            : Math.min((double) ttlNanos * part, (double) leftNanos * Math.max(part, 0.5));
+            : Math.min(
+                (double) ttlNanos * refreshFraction,
+                (double) leftNanos * Math.max(refreshFraction, 0.5));
     return Math.max(leftNanos - windowNanos(key, ttlNanos), (long) asNew);
   }
 
@@ -135,7 +137,7 @@ final class RefreshSchedule {
       onExpiry(key, 0, 0);
       return null;
     }
-    Sighting seen = key.sighting;
+    KnownExpiry seen = key.expiry;
     long age = seen == null ? 0 : env.nanoTime() - seen.atNanos();
     long left = seen == null ? 0 : seen.leftNanos() - age;
     if (left <= 0) {
@@ -143,7 +145,7 @@ final class RefreshSchedule {
     }
     long early = left - windowNanos(key, ttlNanos);
     if (early > 0) {
-      checkIn(key, early);
+      scheduleCheck(key, early);
       return null;
     }
     // Commands take time, and clocks drift. A value that replaced this one expires much later.
@@ -162,7 +164,7 @@ final class RefreshSchedule {
   /** Assumes that another process's refresh succeeds, because that process retries if not. */
   void onRefreshedElsewhere(KeyState key, long ttlNanos) {
     onNewValue(key, ttlNanos);
-    key.sighting = null;
+    key.expiry = null;
   }
 
   private void onNewValue(KeyState key, long ttlNanos) {
@@ -172,19 +174,19 @@ final class RefreshSchedule {
   }
 
   void onGranted(KeyState key) {
-    checkIn(key, maxLoadNanos);
+    scheduleCheck(key, maxLoadNanos);
   }
 
   /** Schedules another check after a refresh could not start. */
   void postpone(KeyState key) {
-    checkIn(key, minBackoffNanos);
+    scheduleCheck(key, minBackoffNanos);
   }
 
   /** Backs off exponentially, up to a limit, after a refresh that stored nothing. */
   void backOff(KeyState key, long loadNanos) {
     int failures = key.failures;
     key.failures = Math.min(MAX_DOUBLINGS, failures + 1);
-    checkIn(key, Math.max(loadNanos, minBackoffNanos << failures));
+    scheduleCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
   }
 
   /** Resets a key whose expiry is no longer known, as after a miss. */
@@ -193,11 +195,11 @@ final class RefreshSchedule {
     key.hits = 0;
     key.sinceNanos = now;
     key.scheduled = false;
-    key.sighting = null;
+    key.expiry = null;
     key.checkNanos.set(now + firstCheckNanos());
   }
 
-  private void checkIn(KeyState key, long nanos) {
+  private void scheduleCheck(KeyState key, long nanos) {
     key.checkNanos.set(env.nanoTime() + nanos);
     key.scheduled = true;
   }

@@ -61,9 +61,9 @@ final class Revocations {
    */
   @Nullable Attempt pending(KeyRange key) {
     Runnable own =
-        ledger.<@Nullable Runnable>locked(
+        ledger.<@Nullable Runnable>withLock(
             () -> {
-              Deleter deleter = ledger.takeFromFences(key);
+              Deleter deleter = ledger.takeOverRevocation(key);
               return deleter == null
                   ? null
                   : register(List.of(key), deleter, List.of(), new CompletableFuture<>());
@@ -86,7 +86,7 @@ final class Revocations {
       Predicate<KeyRange> matcher = changed.matcher();
       flights.inProcessKeys().removeIf(key -> matcher.test(range(key).onRouteOf(changed)));
     } else {
-      bothRoutes(changed).forEach(key -> flights.inProcessKeys().remove(ledger.shown(key)));
+      bothRoutes(changed).forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));
     }
   }
 
@@ -109,7 +109,7 @@ final class Revocations {
       register(batch, deleter, ownOfBatch, done).run();
     }
     for (KeyRange pattern : ranges.stream().filter(KeyRange::isPattern).toList()) {
-      Clear clear = ledger.add(pattern, deleter, State.FENCING);
+      Clear clear = ledger.add(pattern, deleter, State.REVOKING);
       commands.add(clear.attempt);
       revoke(new Change(pattern, null, deleter, own), clear)
           .whenComplete(
@@ -150,7 +150,7 @@ final class Revocations {
     List<Supplier<CompletionStage<?>>> commands = new ArrayList<>();
     for (KeyRange key : keys.stream().flatMap(Revocations::bothRoutes).toList()) {
       GrantedLoad<?, ?> own = own(grants, key).findAny().orElse(null);
-      detach.add(own == null ? () -> flights.detach(ledger.shown(key)) : own::detachOthers);
+      detach.add(own == null ? () -> flights.detach(ledger.toStoreKey(key)) : own::detachOthers);
       String owner = own == null ? null : own.owner();
       if (own != null && owner != null) {
         String replaces = value == null ? null : RawValues.digest(value);
@@ -160,7 +160,7 @@ final class Revocations {
       }
     }
     commands.add(() -> deleter.revoke(batch));
-    return detaching(
+    return detachAround(
         () -> detach.forEach(Runnable::run),
         () ->
             CompletableFuture.allOf(
@@ -173,16 +173,16 @@ final class Revocations {
   }
 
   CompletableFuture<?> evict(Change change) {
-    return detaching(() -> detach(change.range()), () -> change.deleter().evict(change.range()));
+    return detachAround(() -> detach(change.range()), () -> change.deleter().evict(change.range()));
   }
 
   void detach(KeyRange key) {
-    flights.detach(ledger.shown(key));
-    flights.detach(ledger.shown(key.twin()));
+    flights.detach(ledger.toStoreKey(key));
+    flights.detach(ledger.toStoreKey(key.twin()));
   }
 
   /** Detaches loads before and after a command, which also revokes those that start meanwhile. */
-  private static CompletableFuture<?> detaching(
+  private static CompletableFuture<?> detachAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
     return Attempt.call(command).whenComplete((ignored, failure) -> detach.run());
@@ -191,8 +191,8 @@ final class Revocations {
   CompletableFuture<?> revoke(Change change, Clear clear) {
     List<KeyRange> own = ownKeys(change, clear);
     CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.own());
-    if (clear.state == State.FENCING) {
-      own.forEach(key -> ledger.locked(() -> clear.spared.put(key, true)));
+    if (clear.state == State.REVOKING) {
+      own.forEach(key -> ledger.withLock(() -> clear.exempt.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
     // The caller's clear deletes later writes too, so their keys' leases must be revoked.
@@ -201,14 +201,14 @@ final class Revocations {
 
   /** Revokes the leases that a clear covers, except those that a later write has revoked. */
   CompletableFuture<?> revokeAll(Clear clear) {
-    return revokeAll(clear, key -> ledger.locked(() -> clear.spared.getOrDefault(key, false)));
+    return revokeAll(clear, key -> ledger.withLock(() -> clear.exempt.getOrDefault(key, false)));
   }
 
-  private CompletableFuture<?> revokeAll(Clear clear, Predicate<KeyRange> spared) {
-    Predicate<KeyRange> due = key -> clear.matches(key) && !spared.test(key);
-    return detaching(
+  private CompletableFuture<?> revokeAll(Clear clear, Predicate<KeyRange> exempt) {
+    Predicate<KeyRange> due = key -> clear.matches(key) && !exempt.test(key);
+    return detachAround(
         () -> flights.detachAll(key -> due.test(range(key).onRouteOf(clear.range))),
-        () -> clear.deleter.revokeAll(clear.range.bytes(), key -> spared.test(KeyRange.key(key))));
+        () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
   /** Returns the caller's open loads, except those that another write has tried to revoke. */

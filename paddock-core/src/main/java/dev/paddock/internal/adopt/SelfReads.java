@@ -8,7 +8,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.internal.adopt.KeysInUse.KeyState;
-import dev.paddock.internal.adopt.KeysInUse.Sighting;
+import dev.paddock.internal.adopt.KeysInUse.KnownExpiry;
 import dev.paddock.internal.load.LoadTimes;
 
 /**
@@ -17,7 +17,7 @@ import dev.paddock.internal.load.LoadTimes;
  */
 final class SelfReads {
   /** A refresh is suspect if it is this many times faster than a load after a miss. */
-  private static final int FAR_QUICKER = 4;
+  private static final int SUSPICIOUS_SPEEDUP = 4;
 
   /** A cache read takes one round trip. The rest allows for decoding and timing noise. */
   private static final int READ_ROUND_TRIPS = 3;
@@ -33,7 +33,7 @@ final class SelfReads {
   void onMiss(KeyState key, long loadNanos) {
     misses.add(NANOSECONDS.toMillis(loadNanos) + 1);
     key.missNanos = Math.max(1, loadNanos);
-    key.doomed = null;
+    key.suspectedSelfRead = null;
   }
 
   /** Estimates the read time from the faster of the last two round trips, to ignore one pause. */
@@ -46,13 +46,13 @@ final class SelfReads {
    * Returns whether a refresh with unchanged bytes seems to have read the cache. That verdict lasts
    * until the value expires, because one of many further attempts would be slow by chance.
    */
-  boolean suspects(KeyState key, long loadNanos, long nowNanos) {
-    Sighting doomed = key.doomed;
-    if (doomed != null && !doomed.hasExpired(nowNanos)) {
+  boolean isSelfRead(KeyState key, long loadNanos, long nowNanos) {
+    KnownExpiry suspectedSelfRead = key.suspectedSelfRead;
+    if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
     }
     boolean quick = isQuick(key, loadNanos);
-    key.doomed = quick ? key.sighting : null;
+    key.suspectedSelfRead = quick ? key.expiry : null;
     return quick;
   }
 
@@ -63,6 +63,6 @@ final class SelfReads {
     if (missNanos == 0) {
       return loadNanos <= readNanos;
     }
-    return missNanos > readNanos && loadNanos * FAR_QUICKER < missNanos;
+    return missNanos > readNanos && loadNanos * SUSPICIOUS_SPEEDUP < missNanos;
   }
 }

@@ -57,7 +57,7 @@ final class AsideRead<V, E extends Exception> {
       return key.load(loader);
     }
     missed = key.reach == Reach.FLEET;
-    if (OpenLoad.goesThrough(key.engine())) {
+    if (OpenLoad.skipsProtection(key.engine())) {
       return storeWithoutLease(loader.load());
     }
     if (missed ? !mayTakeLease() : !key.isDirect()) {
@@ -91,7 +91,7 @@ final class AsideRead<V, E extends Exception> {
     if (refreshes == null
         || !key.isDirect()
         || isLoadingOnThisThread()
-        || OpenLoad.isDeep()
+        || OpenLoad.isDeeplyNested()
         || !refreshes.isDue(key.engineKey(), loader.getClass(), key.isInTransaction())) {
       return null;
     }

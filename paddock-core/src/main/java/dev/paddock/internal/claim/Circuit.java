@@ -17,10 +17,10 @@ public interface Circuit {
   @Nullable Throwable openedBy();
 
   /** Reports that a caller ran its method after a failed read, instead of failing. */
-  void carriedOn();
+  void onCallerSurvived();
 
   /** Returns whether a caller has survived a failed read in this outage, so rejecting is safe. */
-  boolean callersCarryOn();
+  boolean callersSurvive();
 
   void answered();
 

@@ -38,7 +38,7 @@ public non-sealed interface Grant extends Claim.Answer {
   boolean isDegraded();
 
   /** Returns whether this is an early refresh of a value that has expired meanwhile. */
-  boolean isTooLate();
+  boolean hasOldValueExpired();
 
   /** Returns whether this load replaces a value that an unseen delete may have outdated. */
   boolean isConfirming();
@@ -50,10 +50,10 @@ public non-sealed interface Grant extends Claim.Answer {
   boolean followsUnseenDelete();
 
   /** Returns whether the value was stored under this load's lease, before any later load began. */
-  boolean wasLast();
+  boolean wasStoredUnderLease();
 
   /** Reads the key. Completes with whether it holds other bytes, and with true if that fails. */
-  CompletableFuture<Boolean> findsOtherThan(byte[] bytes);
+  CompletableFuture<Boolean> findsDifferentValue(byte[] bytes);
 
   /** Returns a scope in which new loads count as nested, and share this load's permit. */
   Executor scope();

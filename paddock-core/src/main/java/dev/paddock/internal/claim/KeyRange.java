@@ -17,7 +17,7 @@ public record KeyRange(String text, boolean isPattern) {
   /** The prefix of signal keys, which coordinate loads whose values the application stores. */
   public static final String SIGNAL = "pdk:adopted:signal:";
 
-  private static final String SPECIAL = "*?[\\";
+  private static final String GLOB_CHARACTERS = "*?[\\";
 
   public static KeyRange key(byte[] key) {
     return new KeyRange(new String(key, ISO_8859_1), false);
@@ -56,7 +56,7 @@ public record KeyRange(String text, boolean isPattern) {
   }
 
   private static boolean isLiteral(String text) {
-    return text.chars().allMatch(c -> SPECIAL.indexOf(c) < 0);
+    return text.chars().allMatch(c -> GLOB_CHARACTERS.indexOf(c) < 0);
   }
 
   /** Returns a test of which keys Redis would match. */

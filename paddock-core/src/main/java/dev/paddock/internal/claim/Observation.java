@@ -22,9 +22,9 @@ public final class Observation {
   private static final int CHECKS_PER_SECOND = 200;
 
   /** Beyond {@link #CHECKS_PER_SECOND}, only one in this many loads is checked. */
-  private static final int SAMPLE = 16;
+  private static final int SAMPLE_INTERVAL = 16;
 
-  private static final long SECOND = 1_000_000_000L;
+  private static final long SECOND_NANOS = 1_000_000_000L;
 
   /**
    * The totals since the cache was opened.
@@ -50,7 +50,7 @@ public final class Observation {
   private final LongAdder loadNanos = new LongAdder();
   private final AtomicInteger running = new AtomicInteger();
   private final AtomicInteger peak = new AtomicInteger();
-  private final AtomicLong second;
+  private final AtomicLong windowStartNanos;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
   /** Suspends checks, which could time out, while the last read has failed or was unobserved. */
@@ -58,7 +58,7 @@ public final class Observation {
 
   public Observation(LongSupplier clock) {
     this.clock = clock;
-    this.second = new AtomicLong(clock.getAsLong());
+    this.windowStartNanos = new AtomicLong(clock.getAsLong());
   }
 
   /** Runs one of the application's reads, for which null is a miss. */
@@ -138,12 +138,12 @@ public final class Observation {
 
   private int weight() {
     long now = clock.getAsLong();
-    long start = second.get();
-    if (now - start >= SECOND && second.compareAndSet(start, now)) {
+    long start = windowStartNanos.get();
+    if (now - start >= SECOND_NANOS && windowStartNanos.compareAndSet(start, now)) {
       endedThisSecond.set(0);
     }
     int beyond = endedThisSecond.incrementAndGet() - CHECKS_PER_SECOND;
-    return beyond <= 0 ? 1 : beyond % SAMPLE == SAMPLE / 2 ? SAMPLE : 0;
+    return beyond <= 0 ? 1 : beyond % SAMPLE_INTERVAL == SAMPLE_INTERVAL / 2 ? SAMPLE_INTERVAL : 0;
   }
 
   public Counts counts() {

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ClaimLoop<V> {
   /** After this many waits without a usable value, a caller loads for itself. */
-  private static final int MAX_VAIN_WAITS = 2;
+  private static final int MAX_WASTED_WAITS = 2;
 
-  private static final int MAX_CLAIMS = MAX_VAIN_WAITS + 2;
+  private static final int MAX_CLAIMS = MAX_WASTED_WAITS + 2;
 
   /** Runs the caller's method with {@link OpenLoad#run}, and stores its result if it should. */
   public interface Loader<V, E extends Throwable> {
@@ -69,9 +69,9 @@ public final class ClaimLoop<V> {
   private final @Nullable OpenLoad parent;
   private final AppKey.@Nullable Hit<V> hit;
   private final Executor scope;
-  private Claimant asked = Claimant.UNKNOWN;
+  private Claimant lastClaimant = Claimant.UNKNOWN;
   private int claims;
-  private int vainWaits;
+  private int wastedWaits;
 
   /** Whether the caller has stopped waiting for other callers' loads. */
   private boolean alone;
@@ -82,7 +82,7 @@ public final class ClaimLoop<V> {
   private boolean unshared;
 
   /** Stored bytes that this caller cannot use, and that its value may replace. */
-  private byte @Nullable [] useless;
+  private byte @Nullable [] unusableBytes;
 
   /**
    * Prepares a call.
@@ -102,7 +102,7 @@ public final class ClaimLoop<V> {
     this.parent = parent;
     this.hit = hit;
     this.scope = OpenLoad.scopeOf(parent);
-    this.useless = key.replaces();
+    this.unusableBytes = key.replaces();
   }
 
   /** Claims the key or a permit. Returns null if the caller needs neither. */
@@ -113,12 +113,12 @@ public final class ClaimLoop<V> {
       return null;
     }
     Claimant claimant = describe();
-    asked = claimant;
+    lastClaimant = claimant;
     Supplier<Claim> claim = () -> OpenLoad.within(scope, () -> claim(reach, blocking, claimant));
     Supplier<Claim> bounded =
         hit != null || config.loadLimit() == null
             ? claim
-            : () -> OpenLoad.unlessRefreshWaits(claim.get(), parent);
+            : () -> OpenLoad.abandonRefreshOnWait(claim.get(), parent);
     return unshared ? bounded.get() : key.claim(bounded, blocking, hit != null);
   }
 
@@ -131,7 +131,7 @@ public final class ClaimLoop<V> {
     if (claims == 1) {
       evicted = key.fenceIfEvicted();
     }
-    alone |= evicted || claimant.alone() || vainWaits >= MAX_VAIN_WAITS;
+    alone |= evicted || claimant.alone() || wastedWaits >= MAX_WASTED_WAITS;
     return alone || unshared ? claimant.onItsOwn() : claimant;
   }
 
@@ -147,9 +147,9 @@ public final class ClaimLoop<V> {
     if (reach != Reach.FLEET) {
       return coordinator.claimInProcess(name, blocking, reach == Reach.OUTAGE, claimant);
     }
-    return useless == null
+    return unusableBytes == null
         ? coordinator.claim(name, blocking, key.unreadable(), claimant)
-        : coordinator.claimInPlaceOf(name, blocking, useless, claimant);
+        : coordinator.claimInPlaceOf(name, blocking, unusableBytes, claimant);
   }
 
   /** Acts on a completed claim. Returns null to claim again, and throws if the call must fail. */
@@ -165,12 +165,12 @@ public final class ClaimLoop<V> {
       failure = Completions.unwrap(e);
     }
     if (answer instanceof Grant grant) {
-      return granted(claim, grant, blocking);
+      return onGranted(claim, grant, blocking);
     }
     if (hit != null) {
       return new Step<>(null, hit.value());
     }
-    if (answer instanceof Claim.Failure passed && !passed.isFor(asked)) {
+    if (answer instanceof Claim.Failure passed && !passed.isFor(lastClaimant)) {
       failure = passed.otherwise();
       alone = true;
     } else if (answer instanceof Claim.Failure passed) {
@@ -180,11 +180,11 @@ public final class ClaimLoop<V> {
           : new LoadFailedException(
               "a load of the key failed a moment ago", null, config.coolDown());
     }
-    if (failure != null && isAskedFor(failure)) {
+    if (failure != null && isConfiguredFailure(failure)) {
       throw (RuntimeException) failure;
     }
     if (failure instanceof CancellationException) {
-      return withdrawn();
+      return onCancelled();
     }
     if (unshared) {
       // The cache is switched off or closed, and so limits nothing.
@@ -196,10 +196,10 @@ public final class ClaimLoop<V> {
         coordinator.onShared(claim);
         return new Step<>(null, found.value());
       }
-      useless = value.bytes();
+      unusableBytes = value.bytes();
     }
     alone |= answer instanceof Claim.Unstored;
-    vainWaits += claim.waiting().isDone() ? 1 : 0;
+    wastedWaits += claim.waiting().isDone() ? 1 : 0;
     return null;
   }
 
@@ -222,14 +222,14 @@ public final class ClaimLoop<V> {
   }
 
   /** Returns whether the application has set the option that causes one of Paddock's exceptions. */
-  private boolean isAskedFor(Throwable failure) {
+  private boolean isConfiguredFailure(Throwable failure) {
     return (failure instanceof TooManyLoadsException && config.loadLimit() != null)
         || (failure instanceof FillTimeoutException && (key.hasMaxWait() || unshared))
         || (failure instanceof LoadFailedException && !config.coolDown().isZero());
   }
 
   /** Handles a cancelled claim. An interrupted caller runs its method without taking the lease. */
-  private @Nullable Step<V> withdrawn() {
+  private @Nullable Step<V> onCancelled() {
     if (unshared) {
       throw new PaddockInterruptedException("interrupted while waiting for a load permit", null);
     }
@@ -237,7 +237,7 @@ public final class ClaimLoop<V> {
     return null;
   }
 
-  private Step<V> granted(Claim claim, Grant grant, boolean blocking) {
+  private Step<V> onGranted(Claim claim, Grant grant, boolean blocking) {
     Step<V> step = load(grant, blocking);
     AppKey.Signals<V> signals = unshared ? null : key.signals();
     if (signals == null || !signals.mayBeStored(claim, grant) || needsOwnLoad()) {
@@ -269,7 +269,7 @@ public final class ClaimLoop<V> {
 
   /** Returns the hit that a refresh falls back on. Once that has expired, the call is a miss. */
   private AppKey.@Nullable Hit<V> fallback(OpenLoad load) {
-    return hit == null || load.grant().isTooLate() ? null : hit;
+    return hit == null || load.grant().hasOldValueExpired() ? null : hit;
   }
 
   private @Nullable V result(OpenLoad load, @Nullable V value) {
@@ -278,7 +278,7 @@ public final class ClaimLoop<V> {
   }
 
   /** Returns the hit that replaces a failed refresh's exception, or null to throw it. */
-  private AppKey.@Nullable Hit<V> hiding(OpenLoad load, Throwable failure) {
+  private AppKey.@Nullable Hit<V> fallbackAfterFailure(OpenLoad load, Throwable failure) {
     return failure instanceof VirtualMachineError
             || failure.getCause() instanceof VirtualMachineError
         ? null
@@ -304,7 +304,7 @@ public final class ClaimLoop<V> {
       value = loader.load(load);
     } catch (Throwable e) {
       load.close(e, Thread.currentThread().isInterrupted()).join();
-      AppKey.Hit<V> old = hiding(load, e);
+      AppKey.Hit<V> old = fallbackAfterFailure(load, e);
       if (old == null) {
         throw e;
       }
@@ -361,7 +361,7 @@ public final class ClaimLoop<V> {
               if (failure == null) {
                 return CompletableFuture.<@Nullable V>completedFuture(result(load, value));
               }
-              AppKey.Hit<V> old = hiding(load, failure);
+              AppKey.Hit<V> old = fallbackAfterFailure(load, failure);
               return old == null
                   ? loaded
                   : CompletableFuture.<@Nullable V>completedFuture(old.value());

@@ -100,7 +100,7 @@ public final class OpenLoad {
   }
 
   /** Returns whether loads are nested so deeply that protecting more could overflow the stack. */
-  public static boolean isDeep() {
+  public static boolean isDeeplyNested() {
     return LoadDepth.get() >= MAX_DEPTH;
   }
 
@@ -108,8 +108,8 @@ public final class OpenLoad {
    * Returns whether a deeply nested miss skips protection, and just runs its method and a put. A
    * call that still needs a permit is protected, which happens once for each load limit.
    */
-  public static boolean goesThrough(Cache<?, ?> engine) {
-    return isDeep() && !Coordinator.of(engine).needsPermit();
+  public static boolean skipsProtection(Cache<?, ?> engine) {
+    return isDeeplyNested() && !Coordinator.of(engine).needsPermit();
   }
 
   /** Returns the outermost enclosing load of a key. A claim for that key would wait for itself. */
@@ -132,7 +132,7 @@ public final class OpenLoad {
    * Abandons an enclosing early refresh if this claim has to wait. The refreshing caller already
    * has a value, and must not queue for a permit. The loads in between store nothing either.
    */
-  static Claim unlessRefreshWaits(Claim claim, @Nullable OpenLoad innermost) {
+  static Claim abandonRefreshOnWait(Claim claim, @Nullable OpenLoad innermost) {
     List<OpenLoad> chain = new ArrayList<>(0);
     for (OpenLoad load = innermost; load != null && load.running; load = load.parent) {
       chain.add(load);
@@ -262,7 +262,7 @@ public final class OpenLoad {
     Supplier<CompletableFuture<Fill>> fill =
         () ->
             current.thenCompose(storable -> storable ? grant().fill(bytes, timeToLive) : refuse());
-    CompletableFuture<Fill> outcome = ends(key.send(fill, sent -> !sends || sent.isDone()));
+    CompletableFuture<Fill> outcome = recordFill(key.send(fill, sent -> !sends || sent.isDone()));
     if (uncommitted == null) {
       return outcome;
     }
@@ -308,16 +308,16 @@ public final class OpenLoad {
   }
 
   CompletableFuture<Fill> announce() {
-    return ends(
+    return recordFill(
         key.send(() -> requireNonNull(key.signals()).announce(grant()), CompletableFuture::isDone));
   }
 
   /** Discards a value that may be outdated, so it is neither stored nor shared with waiters. */
   public CompletableFuture<Fill> refuse() {
-    return ends(grant().skip().thenApply(skipped -> Fill.REFUSED));
+    return recordFill(grant().skip().thenApply(skipped -> Fill.REFUSED));
   }
 
-  private CompletableFuture<Fill> ends(CompletableFuture<Fill> outcome) {
+  private CompletableFuture<Fill> recordFill(CompletableFuture<Fill> outcome) {
     filled = outcome;
     return outcome;
   }
@@ -325,7 +325,7 @@ public final class OpenLoad {
   /** Keeps the grant beyond the call, until a commit lets it fill or {@link #skip} ends it. */
   public void defer() {
     deferred = true;
-    storesNothing();
+    cancelRollbackEviction();
     grant().defer(COMMIT_WAIT);
   }
 
@@ -348,13 +348,13 @@ public final class OpenLoad {
     if (open == null || filled != null) {
       return completedFuture(true);
     }
-    storesNothing();
+    cancelRollbackEviction();
     return key.send(() -> ending.apply(open), ended -> true);
   }
 
-  private void storesNothing() {
+  private void cancelRollbackEviction() {
     if (uncommitted != null) {
-      uncommitted.storesNothing();
+      uncommitted.cancelRollbackEviction();
     }
   }
 }

@@ -51,7 +51,7 @@ public final class UncommittedLoad {
   private final boolean blocking;
 
   /** Whether a rollback must evict the key. The transaction retains this flag, not the load. */
-  private final AtomicBoolean mayStay = new AtomicBoolean(true);
+  private final AtomicBoolean evictsAtRollback = new AtomicBoolean(true);
 
   /** Completes with whether the fill has led to an eviction that the caller has yet to await. */
   private volatile CompletableFuture<Boolean> pending = completedFuture(false);
@@ -86,7 +86,7 @@ public final class UncommittedLoad {
           sent -> true);
     }
     UncommittedLoad load = new UncommittedLoad(key, grant, evicted, blocking);
-    evictAtRollback(key, load.mayStay);
+    evictAtRollback(key, load.evictsAtRollback);
     return load;
   }
 
@@ -120,7 +120,7 @@ public final class UncommittedLoad {
             fill -> {
               boolean keptOut = fill == Fill.REFUSED || fill == Fill.SUPERSEDED;
               return keptOut && !evicted && mayHaveDeleted
-                  ? grant.findsOtherThan(bytes)
+                  ? grant.findsDifferentValue(bytes)
                   : completedFuture(keptOut && evicted);
             });
     CompletableFuture<Fill> acted =
@@ -128,7 +128,7 @@ public final class UncommittedLoad {
             filled,
             (evicts, fill) -> {
               // After a failure, the value may have been stored all the same.
-              ended(evicts, fill == Fill.FAILED);
+              onFillEnded(evicts, fill == Fill.FAILED);
               return fill;
             });
     pending = acted.thenCompose(fill -> overtaken);
@@ -149,18 +149,18 @@ public final class UncommittedLoad {
 
   /** Works like {@link #afterFill}, for a value that the application writes itself. */
   void afterSignal(boolean written) {
-    ended(evicted && !written, false);
+    onFillEnded(evicted && !written, false);
   }
 
-  private void ended(boolean overtaken, boolean unknown) {
-    mayStay.set(evicted || unknown || grant.wasLast());
+  private void onFillEnded(boolean overtaken, boolean unknown) {
+    evictsAtRollback.set(evicted || unknown || grant.wasStoredUnderLease());
     if (overtaken) {
       key.removal().run();
     }
   }
 
   /** Cancels the eviction at rollback, because nothing is stored before the transaction ends. */
-  void storesNothing() {
-    mayStay.set(false);
+  void cancelRollbackEviction() {
+    evictsAtRollback.set(false);
   }
 }

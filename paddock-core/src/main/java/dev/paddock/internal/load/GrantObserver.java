@@ -17,7 +17,7 @@ public interface GrantObserver {
   }
 
   /** Whether the load is a refresh, and the value that it replaces has expired by now. */
-  default boolean isTooLate() {
+  default boolean hasOldValueExpired() {
     return false;
   }
 

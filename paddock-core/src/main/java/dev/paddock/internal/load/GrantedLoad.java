@@ -97,8 +97,8 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public boolean isTooLate() {
-    return observer.isTooLate();
+  public boolean hasOldValueExpired() {
+    return observer.hasOldValueExpired();
   }
 
   @Override
@@ -117,12 +117,12 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public boolean wasLast() {
+  public boolean wasStoredUnderLease() {
     return owner() != null && attempt.settled.getNow(null) == FillOutcome.STORED;
   }
 
   @Override
-  public CompletableFuture<Boolean> findsOtherThan(byte[] bytes) {
+  public CompletableFuture<Boolean> findsDifferentValue(byte[] bytes) {
     return attempt
         .readAgain()
         .thenApply(

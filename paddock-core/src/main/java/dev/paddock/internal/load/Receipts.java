@@ -29,7 +29,7 @@ final class Receipts {
   /** A receipt expires this long before its value, so an expiry never looks like a delete. */
   private static final long LEAD_MILLIS = 100;
 
-  private static final long LONGEST_MILLIS = TimeUnit.DAYS.toMillis(30);
+  private static final long MAX_LIFETIME_MILLIS = TimeUnit.DAYS.toMillis(30);
 
   private final EngineContext engine;
   private final ConfirmLoads setting;
@@ -39,7 +39,7 @@ final class Receipts {
   /** When each receipt of the budget expires, in nanoseconds since the start. */
   private final AtomicLongArray expiries;
 
-  private final AtomicInteger turn = new AtomicInteger();
+  private final AtomicInteger nextSlot = new AtomicInteger();
 
   Receipts(CacheParts<?, ?> cache, Doubts doubts) {
     this.doubts = doubts;
@@ -67,7 +67,7 @@ final class Receipts {
     Receipt receipt;
     if (needsConfirmation(load)) {
       receipt = Receipt.UNCONFIRMED;
-    } else if (setting == ConfirmLoads.AUTO && (awaited || spend(millis))) {
+    } else if (setting == ConfirmLoads.AUTO && (awaited || tryTakeSlot(millis))) {
       receipt = Receipt.ALWAYS;
     } else {
       receipt = Receipt.IF_AWAITED;
@@ -90,13 +90,13 @@ final class Receipts {
     long longest =
         setting == ConfirmLoads.ALWAYS
             ? 2 * (HolderWatch.MAX_POLL_NANOS / 1_000_000L + engine.gateway().timeoutMillis())
-            : LONGEST_MILLIS;
+            : MAX_LIFETIME_MILLIS;
     return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - LEAD_MILLIS);
   }
 
   /** Takes the budget's next slot if its receipt has expired. */
-  private boolean spend(long millis) {
-    int slot = turn.getAndUpdate(last -> (last + 1) % BUDGET);
+  private boolean tryTakeSlot(long millis) {
+    int slot = nextSlot.getAndUpdate(last -> (last + 1) % BUDGET);
     long now = engine.env().nanoTime() - startNanos;
     long expiry = expiries.get(slot);
     return expiry <= now && expiries.compareAndSet(slot, expiry, now + millis * 1_000_000L);

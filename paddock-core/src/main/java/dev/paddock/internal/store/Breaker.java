@@ -130,14 +130,14 @@ final class Breaker {
     return shard != null && shard.isOpen() ? shard.clientTimeout : null;
   }
 
-  void carriedOn(ClientShard id, String cache) {
+  void onCallerSurvived(ClientShard id, String cache) {
     Shard shard = failingShards.get(id);
     if (shard != null) {
       shard.cachesThatIgnoreErrors.add(cache);
     }
   }
 
-  boolean callersCarryOn(ClientShard id, String cache) {
+  boolean callersSurvive(ClientShard id, String cache) {
     Shard shard = failingShards.get(id);
     return shard != null && shard.cachesThatIgnoreErrors.contains(cache);
   }

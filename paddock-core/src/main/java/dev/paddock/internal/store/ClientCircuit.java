@@ -33,13 +33,13 @@ public final class ClientCircuit implements Circuit {
   }
 
   @Override
-  public void carriedOn() {
-    breaker.carriedOn(shard, cache);
+  public void onCallerSurvived() {
+    breaker.onCallerSurvived(shard, cache);
   }
 
   @Override
-  public boolean callersCarryOn() {
-    return breaker.callersCarryOn(shard, cache);
+  public boolean callersSurvive() {
+    return breaker.callersSurvive(shard, cache);
   }
 
   @Override

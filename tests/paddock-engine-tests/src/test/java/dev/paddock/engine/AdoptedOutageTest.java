@@ -202,14 +202,14 @@ final class AdoptedOutageTest {
 
   @Test
   void callersCarryOn_onlyOnceOneHasInThisOutage() {
-    circuit.carriedOn();
+    circuit.onCallerSurvived();
     timeOut(3);
-    assertThat(circuit.callersCarryOn()).isFalse();
-    circuit.carriedOn();
-    assertThat(circuit.callersCarryOn()).isTrue();
+    assertThat(circuit.callersSurvive()).isFalse();
+    circuit.onCallerSurvived();
+    assertThat(circuit.callersSurvive()).isTrue();
     circuit.answered();
     timeOut(3);
-    assertThat(circuit.callersCarryOn()).isFalse();
+    assertThat(circuit.callersSurvive()).isFalse();
   }
 
   @Test

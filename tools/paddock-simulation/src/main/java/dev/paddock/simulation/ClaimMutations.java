@@ -45,7 +45,7 @@ final class ClaimMutations {
             "outage-load-outlives-write",
             "callers share a load without Redis that began before their own process's write",
             FENCES,
-            "bothRoutes(changed).forEach(key -> flights.inProcessKeys().remove(ledger.shown(key)));",
+            "bothRoutes(changed).forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));",
             ""),
         of(
             "replay-ignores-later-put",
@@ -65,7 +65,7 @@ final class ClaimMutations {
             "sweep-ignores-spared",
             "a clear deletes keys that its process has written since",
             LEDGER,
-            " && !clear.spared.containsKey(key)",
+            " && !clear.exempt.containsKey(key)",
             ""),
         of(
             "short-put-revokes-nothing",
@@ -77,7 +77,7 @@ final class ClaimMutations {
             "put-overtakes-delete",
             "a caller's put does not wait for a delete in progress",
             WRITES,
-            "ledger.busy(write.key)",
+            "ledger.runningCommands(write.key)",
             "DONE"),
         of(
             "clear-misses-earlier-put",
@@ -110,13 +110,13 @@ final class ClaimMutations {
             "read-before-repair",
             "a process reads a key whose clear is unconfirmed",
             WRITES,
-            "KeyWrite repair = ledger.repair(key);",
+            "KeyWrite repair = ledger.evictIfCleared(key);",
             "KeyWrite repair = null;"),
         of(
             "slow-put-revives-evicted",
             "a reader that outwaits a put trusts the value that was evicted before it",
             WRITES,
-            "write.guard != Guard.DISTRUST",
+            "write.guard != ReadGuard.DISTRUST",
             "write.isPut && !write.failed"),
         of(
             "commit-not-fenced",

@@ -74,7 +74,7 @@ final class UpdateMutations {
             "no-eviction-after-delete",
             "the old row stays if it keeps a deleting transaction's value out",
             COMMIT_RULE,
-            "grant.findsOtherThan(bytes)",
+            "grant.findsDifferentValue(bytes)",
             "completedFuture(false)"),
         of(
             "superseded-fill-ignored",
@@ -86,13 +86,13 @@ final class UpdateMutations {
             "rollback-keeps-value",
             "an evicting transaction's row stays cached after its rollback",
             COMMIT_RULE,
-            "mayStay.set(evicted || ",
-            "mayStay.set("),
+            "evictsAtRollback.set(evicted || ",
+            "evictsAtRollback.set("),
         of(
             "rollback-keeps-last-value",
             "a rolled-back row stays cached for a key in doubt",
             COMMIT_RULE,
-            " || grant.wasLast()",
+            " || grant.wasStoredUnderLease()",
             ""),
         of(
             "every-transaction-evicts",

@@ -12,7 +12,7 @@ import static org.springframework.boot.actuate.endpoint.web.WebEndpointResponse.
 import dev.paddock.StoreException;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
-import dev.paddock.spring.boot.internal.engine.Front;
+import dev.paddock.spring.boot.internal.engine.CacheUsage;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import java.util.List;
@@ -61,8 +61,8 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
   private boolean hasAdoptedWriter() {
     return Protection.adoptedStores(beans)
         .flatMap(
-            store -> store.caches().filter(each -> each.name().equals(name)).map(store::frontsOf))
-        .anyMatch(fronts -> fronts.contains(Front.ADOPTED));
+            store -> store.caches().filter(each -> each.name().equals(name)).map(store::usagesOf))
+        .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
   /** Prefers the managers that already have the cache, because the others would create it. */

@@ -13,29 +13,29 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Counts the events of protected caches for the report, which must work without Micrometer. */
 final class CacheCounts implements PaddockListener {
-  private final Map<String, Tally> caches = new ConcurrentHashMap<>();
+  private final Map<String, Counters> caches = new ConcurrentHashMap<>();
   final Reloads reloads = new Reloads(System::nanoTime);
 
   @Override
   public void onEvent(CacheEvent event) {
-    tally(event.cache()).count(event);
+    counters(event.cache()).count(event);
     reloads.onEvent(event);
   }
 
   boolean wasOverloaded(String cache) {
-    return tally(cache).overloaded;
+    return counters(cache).overloaded;
   }
 
-  Figures of(String cache) {
-    return tally(cache).figures();
+  ReportStats of(String cache) {
+    return counters(cache).stats();
   }
 
-  private Tally tally(String cache) {
-    Tally known = caches.get(cache);
-    return known != null ? known : caches.computeIfAbsent(cache, first -> new Tally());
+  private Counters counters(String cache) {
+    Counters known = caches.get(cache);
+    return known != null ? known : caches.computeIfAbsent(cache, first -> new Counters());
   }
 
-  private static final class Tally {
+  private static final class Counters {
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
     private final LongAdder loads = new LongAdder();
@@ -44,7 +44,7 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder waits = new LongAdder();
 
     /** The waits that were not wasted: they ended with a value, or were cancelled. */
-    private final LongAdder excusedWaits = new LongAdder();
+    private final LongAdder servedOrCancelledWaits = new LongAdder();
 
     private final LongAdder waitNanos = new LongAdder();
     private final LongAdder refreshes = new LongAdder();
@@ -71,10 +71,10 @@ final class CacheCounts implements PaddockListener {
         }
       } else if (event instanceof CacheEvent.LoadAvoided shared) {
         avoided.increment();
-        excusedWaits.add(shared.waited() ? 1 : 0);
+        servedOrCancelledWaits.add(shared.waited() ? 1 : 0);
       } else if (event instanceof CacheEvent.WaitEnded wait) {
         waits.increment();
-        excusedWaits.add(wait.end() == CacheEvent.WaitEnd.CANCELLED ? 1 : 0);
+        servedOrCancelledWaits.add(wait.end() == CacheEvent.WaitEnd.CANCELLED ? 1 : 0);
         waitNanos.add(wait.duration().toNanos());
       } else if (event instanceof CacheEvent.SourceOverloaded) {
         overloaded = true;
@@ -86,12 +86,12 @@ final class CacheCounts implements PaddockListener {
       }
     }
 
-    Figures figures() {
+    ReportStats stats() {
       long found = hits.sum();
       long waited = waits.sum();
       // A failed read is not reported as a miss, but its caller loads or shares a load.
       long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoided.sum());
-      return new Figures(
+      return new ReportStats(
           found + missed,
           found,
           loads.sum(),
@@ -99,7 +99,7 @@ final class CacheCounts implements PaddockListener {
           avoided.sum(),
           0,
           waited,
-          Math.max(0, waited - excusedWaits.sum()),
+          Math.max(0, waited - servedOrCancelledWaits.sum()),
           waitNanos.sum(),
           refreshes.sum(),
           confirming.sum(),

@@ -27,7 +27,7 @@ record CacheReport(
     boolean adopted,
     ProtectionMode protection,
     Map<String, Object> settings,
-    Figures figures,
+    ReportStats stats,
     @Nullable Advice advice) {
 
   record Part(Paddock paddock, Cache<?, ?> engine) {}
@@ -64,9 +64,9 @@ record CacheReport(
   }
 
   Map<String, Object> describe() {
-    Map<String, Object> all = new LinkedHashMap<>(figures.describe());
+    Map<String, Object> all = new LinkedHashMap<>(stats.describe());
     long unprotected = unprotectedLoads();
-    all.put("loads", figures.loads() + unprotected);
+    all.put("loads", stats.loads() + unprotected);
     all.put("unprotectedLoads", unprotected);
     all.putAll(notes());
     if (advice != null) {

@@ -35,7 +35,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
   static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
 
   /** How long a failure degrades health, even if commands to other shards succeed meanwhile. */
-  private static final Duration RECENT = Duration.ofSeconds(10);
+  private static final Duration FAILURE_WINDOW = Duration.ofSeconds(10);
 
   private static final Duration OUTBOX_LAG = Duration.ofSeconds(30);
 
@@ -128,7 +128,9 @@ public record PaddockHealth(String status, Map<String, Object> details) {
     Duration sinceFailure = state.sinceStoreFailure();
     if (state.silentShards() > 0) {
       reasons.add("store does not answer: loads are not shared in the fleet");
-    } else if (state.connected() && sinceFailure != null && sinceFailure.compareTo(RECENT) < 0) {
+    } else if (state.connected()
+        && sinceFailure != null
+        && sinceFailure.compareTo(FAILURE_WINDOW) < 0) {
       reasons.add("store fails commands: loads may not be shared in the fleet");
     }
     if (state.overdueLoads() > 0) {

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  */
 final class Reloads {
   private static final int MAX_KEYS = 10_000;
-  private static final int RECENT = 5;
-  private static final int RECURRING = 3;
+  private static final int HISTORY_SIZE = 5;
+  private static final int MIN_EXPIRIES = 3;
 
   private record Id(String cache, String key) {}
 
@@ -42,7 +42,9 @@ final class Reloads {
       return new History(
           cache,
           nanos,
-          Stream.concat(Stream.of(newest), reloads.stream().skip(replaced)).limit(RECENT).toList());
+          Stream.concat(Stream.of(newest), reloads.stream().skip(replaced))
+              .limit(HISTORY_SIZE)
+              .toList());
     }
   }
 
@@ -76,11 +78,11 @@ final class Reloads {
   }
 
   /** Returns whether callers have repeatedly waited for one of a cache's keys after it expired. */
-  boolean awaitExpiries(String cache, Duration shortestTtl) {
+  boolean hasWaitsAtExpiry(String cache, Duration shortestTtl) {
     long ttlNanos = TimeUnit.NANOSECONDS.convert(shortestTtl);
     return keys.values().stream()
         .filter(key -> key.cache.equals(cache))
         .map(key -> key.reloads.stream().filter(each -> each.awaited && each.nanos > ttlNanos))
-        .anyMatch(expiries -> expiries.count() >= RECURRING);
+        .anyMatch(expiries -> expiries.count() >= MIN_EXPIRIES);
   }
 }

@@ -14,7 +14,7 @@ import dev.paddock.spring.boot.internal.actuator.CacheReport.Part;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
-import dev.paddock.spring.boot.internal.engine.Front;
+import dev.paddock.spring.boot.internal.engine.CacheUsage;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
@@ -37,7 +37,7 @@ final class Reports {
   private final List<CacheManager> managers;
   private final ProtectionSwitch modes;
 
-  private record Adopted(Paddock paddock, AdoptedCache cache, Set<Front> fronts) {}
+  private record Adopted(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
 
   private Reports(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
@@ -71,7 +71,7 @@ final class Reports {
     Map<String, CacheReport> all = new LinkedHashMap<>();
     for (Paddock paddock : Beans.existing(beans, Paddock.class)) {
       for (Cache<?, ?> cache : paddock.caches()) {
-        all.putIfAbsent(cache.name(), own(paddock, cache, managed.get(cache.name())));
+        all.putIfAbsent(cache.name(), nativeReport(paddock, cache, managed.get(cache.name())));
       }
     }
     Map<String, CacheExpiry.Known> expiries = CacheExpiry.known(managers, rows);
@@ -80,41 +80,43 @@ final class Reports {
             store ->
                 store
                     .caches()
-                    .map(cache -> new Adopted(store.paddock(), cache, store.frontsOf(cache))))
+                    .map(cache -> new Adopted(store.paddock(), cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rows.apply(each.cache.name())))
-        .forEach((name, same) -> all.putIfAbsent(name, adopted(name, same, expiries.get(name))));
+        .forEach(
+            (name, same) -> all.putIfAbsent(name, adoptedReport(name, same, expiries.get(name))));
     return all;
   }
 
   /** Reports on one of Paddock's own caches. One built in code has no name, and gets no advice. */
-  private CacheReport own(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
+  private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<Part> parts = List.of(new Part(paddock, cache));
-    Figures figures = counts.of(cache.name());
+    ReportStats stats = counts.of(cache.name());
     Advice advice =
         name == null
             ? null
             : Advice.of(
-                subject(name, false, parts, ProtectionMode.ON, config.timeToLive(), true), figures);
+                profile(name, false, parts, ProtectionMode.ON, config.timeToLive(), true), stats);
     return new CacheReport(
-        parts, false, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
+        parts, false, ProtectionMode.ON, CacheOptions.inForce(config), stats, advice);
   }
 
   /** Reports on an adopted cache. Its engines share event counts, but not observe-mode counts. */
-  private CacheReport adopted(String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
+  private CacheReport adoptedReport(
+      String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
     List<Part> parts =
         same.stream().map(each -> new Part(each.paddock, each.cache.engine())).toList();
-    Figures whileOn =
+    ReportStats whileOn =
         parts.stream()
             .map(part -> part.engine().name())
             .distinct()
             .map(counts::of)
-            .reduce(Figures::plus)
+            .reduce(ReportStats::plus)
             .orElseThrow();
-    Figures figures =
+    ReportStats stats =
         same.stream()
-            .map(each -> Figures.of(each.cache.coordinator().observation().counts()))
-            .reduce(whileOn, Figures::plus);
+            .map(each -> ReportStats.of(each.cache.coordinator().observation().counts()))
+            .reduce(whileOn, ReportStats::plus);
     AdoptedCache cache = same.get(0).cache;
     Map<String, Object> settings = settings(same.get(0));
     Duration ttl = cache.options().timeToLive();
@@ -126,56 +128,56 @@ final class Reports {
     // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // Once a cache is protected, counts from observe mode must not influence the advice.
-    Figures basis = mode == ProtectionMode.ON ? whileOn : figures;
-    Advice.Subject subject =
-        subject(
+    ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;
+    Advice.CacheProfile profile =
+        profile(
             modes.renames().reportedName(name),
             true,
             parts,
             mode,
             changeable,
             expiry != null && expiry.mayRefresh());
-    return new CacheReport(parts, true, mode, settings, figures, Advice.of(subject, basis));
+    return new CacheReport(parts, true, mode, settings, stats, Advice.of(profile, basis));
   }
 
   private Map<String, Object> settings(Adopted adopted) {
     AdoptedCache cache = adopted.cache;
     boolean mayRefresh =
         cache.options().refreshesEarly()
-            && (adopted.fronts.contains(Front.ASIDE)
+            && (adopted.usages.contains(CacheUsage.ASIDE)
                 || CacheExpiry.obstacle(managers, cache.name(), cache.options()) == null);
     return cache
         .options()
         .inForce(
             cache.engine().configuration(),
-            adopted.fronts.equals(Set.of(Front.COORDINATED)),
+            adopted.usages.equals(Set.of(CacheUsage.COORDINATED)),
             mayRefresh);
   }
 
-  private Advice.Subject subject(
+  private Advice.CacheProfile profile(
       String name,
       boolean adopted,
       List<Part> parts,
       ProtectionMode mode,
       @Nullable Duration timeToLive,
       boolean mayRefresh) {
-    return new Advice.Subject(
+    return new Advice.CacheProfile(
         name,
         adopted,
         mode,
         timeToLive,
         mayRefresh
             && timeToLive != null
-            && parts.stream().anyMatch(part -> awaitsExpiries(part.engine(), timeToLive)),
+            && parts.stream().anyMatch(part -> hasWaitsAtExpiry(part.engine(), timeToLive)),
         parts.stream().anyMatch(part -> counts.wasOverloaded(part.engine().name())),
         parts.get(0).engine().configuration().loadLimit() != null);
   }
 
-  private boolean awaitsExpiries(Cache<?, ?> engine, Duration timeToLive) {
+  private boolean hasWaitsAtExpiry(Cache<?, ?> engine, Duration timeToLive) {
     CacheConfiguration<?, ?> config = engine.configuration();
     Duration shortest = Duration.ofMillis((long) (timeToLive.toMillis() * (1 - config.jitter())));
     return config.earlyRefresh() == 0
         && config.earlyRefreshAt() >= 1
-        && counts.reloads.awaitExpiries(engine.name(), shortest);
+        && counts.reloads.hasWaitsAtExpiry(engine.name(), shortest);
   }
 }

@@ -69,7 +69,7 @@ public final class AdoptedOptions {
     this.name = name;
     this.properties = properties;
     this.hasMaxWait = get(CacheSettings::getMaxWait).isPresent();
-    this.timeToLive = own(CacheSettings::getTimeToLive);
+    this.timeToLive = perCacheSetting(CacheSettings::getTimeToLive);
   }
 
   public static boolean adoptsAny(PaddockProperties properties) {
@@ -99,23 +99,23 @@ public final class AdoptedOptions {
   }
 
   public boolean refreshesEarly() {
-    return hasBeta() || hasRefreshPoint();
+    return hasEarlyRefresh() || hasRefreshPoint();
   }
 
-  private boolean hasBeta() {
-    Double beta = own(CacheSettings::getEarlyRefresh);
+  private boolean hasEarlyRefresh() {
+    Double beta = perCacheSetting(CacheSettings::getEarlyRefresh);
     return beta != null && beta > 0;
   }
 
   private boolean hasRefreshPoint() {
-    Double part = own(CacheSettings::getEarlyRefreshAt);
+    Double part = perCacheSetting(CacheSettings::getEarlyRefreshAt);
     return part != null && part < 1;
   }
 
   /** Describes each setting that is dropped because it conflicts with another. */
   public List<String> conflicts() {
     List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflicts());
-    if (hasBeta() && hasRefreshPoint()) {
+    if (hasEarlyRefresh() && hasRefreshPoint()) {
       conflicts.add(
           CacheOptions.source(name, properties, "early-refresh", CacheSettings::getEarlyRefresh)
               + " has no effect: early-refresh-at is set too. Remove one of them");
@@ -153,7 +153,7 @@ public final class AdoptedOptions {
     return settings;
   }
 
-  private <T> @Nullable T own(Function<CacheSettings, @Nullable T> setting) {
+  private <T> @Nullable T perCacheSetting(Function<CacheSettings, @Nullable T> setting) {
     return CacheOptions.own(name, properties, setting).orElse(null);
   }
 
@@ -166,11 +166,11 @@ public final class AdoptedOptions {
     }
     CacheOptions.apply(name, properties, builder, common);
     Set<String> own = new HashSet<>(OWN_NAMES);
-    if (hasBeta() && hasRefreshPoint()) {
+    if (hasEarlyRefresh() && hasRefreshPoint()) {
       own.remove("early-refresh");
     }
     CacheOptions.applyOwn(name, properties, builder, own);
-    if (own(CacheSettings::getJitter) == null) {
+    if (perCacheSetting(CacheSettings::getJitter) == null) {
       builder.jitter(0);
     }
     if (get(CacheSettings::getMaxWait).isEmpty()) {

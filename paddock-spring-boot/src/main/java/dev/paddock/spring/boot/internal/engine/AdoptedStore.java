@@ -55,13 +55,13 @@ public final class AdoptedStore {
   private final Map<String, Optional<AdoptedCache>> coordinated = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> asides = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> engines = new ConcurrentHashMap<>();
-  private final Map<String, Set<Front>> users = new ConcurrentHashMap<>();
+  private final Map<String, Set<CacheUsage>> usages = new ConcurrentHashMap<>();
   private final BackgroundStoreFactory store;
   private final Paddock paddock;
   private final boolean cluster;
   private final boolean hasPool;
   private final String timeoutAdvice;
-  private final Map<Class<?>, Object> fronts = new ConcurrentHashMap<>();
+  private final Map<Class<?>, Object> attachments = new ConcurrentHashMap<>();
   private volatile CompletableFuture<?> connecting = CompletableFuture.completedFuture(true);
   private volatile boolean closed;
 
@@ -112,7 +112,7 @@ public final class AdoptedStore {
 
   /** Returns this store's instance of a type, and creates it on first use. */
   public <T> T stateOf(Class<T> type, Function<AdoptedStore, T> create) {
-    return type.cast(fronts.computeIfAbsent(type, absent -> create.apply(this)));
+    return type.cast(attachments.computeIfAbsent(type, absent -> create.apply(this)));
   }
 
   /** Returns whether all keys are on one server, and reads never go to a replica. */
@@ -148,12 +148,12 @@ public final class AdoptedStore {
   }
 
   /** Returns the ways in which the application uses a cache. */
-  public Set<Front> frontsOf(AdoptedCache cache) {
-    return usersOf(cache.name());
+  public Set<CacheUsage> usagesOf(AdoptedCache cache) {
+    return usagesByName(cache.name());
   }
 
-  private Set<Front> usersOf(String name) {
-    return users.computeIfAbsent(name, absent -> ConcurrentHashMap.newKeySet());
+  private Set<CacheUsage> usagesByName(String name) {
+    return usages.computeIfAbsent(name, absent -> ConcurrentHashMap.newKeySet());
   }
 
   public Stream<AdoptedCache> caches() {
@@ -162,28 +162,29 @@ public final class AdoptedStore {
 
   /** Returns a cache, or null if it is to work as it does without Paddock. */
   public @Nullable AdoptedCache cache(String name) {
-    return named(name, find(protection.renames().configuredName(name), byName, Front.ADOPTED));
+    return withName(
+        name, find(protection.renames().configuredName(name), byName, CacheUsage.ADOPTED));
   }
 
   /** Works like {@link #cache}, for a cache that has no adopted writer. */
   public @Nullable AdoptedCache coordinated(String name) {
-    return named(
-        name, find(protection.renames().configuredName(name), coordinated, Front.COORDINATED));
+    return withName(
+        name, find(protection.renames().configuredName(name), coordinated, CacheUsage.COORDINATED));
   }
 
   /** Works like {@link #cache}, but ignores {@code adopt}, since code creates a cache-aside. */
   public @Nullable AdoptedCache aside(String name) {
-    return route.isRepointed() ? null : named(name, find(name, asides, Front.ASIDE));
+    return route.isRepointed() ? null : withName(name, find(name, asides, CacheUsage.ASIDE));
   }
 
-  private static @Nullable AdoptedCache named(String name, @Nullable AdoptedCache cache) {
+  private static @Nullable AdoptedCache withName(String name, @Nullable AdoptedCache cache) {
     return cache == null || cache.name().equals(name)
         ? cache
         : new AdoptedCache(name, cache.engine(), cache.options());
   }
 
   private @Nullable AdoptedCache find(
-      String name, Map<String, Optional<AdoptedCache>> opened, Front front) {
+      String name, Map<String, Optional<AdoptedCache>> opened, CacheUsage usage) {
     if (isClosed()) {
       return null;
     }
@@ -191,7 +192,7 @@ public final class AdoptedStore {
     if (known != null) {
       return known.orElse(null);
     }
-    Function<String, Optional<AdoptedCache>> open = each -> open(each, front);
+    Function<String, Optional<AdoptedCache>> open = each -> open(each, usage);
     if (opened.size() < MAX_NAMES
         || CacheOptions.isConfigured(name, properties)
         || protection.isSwitched(name)) {
@@ -201,12 +202,12 @@ public final class AdoptedStore {
     return opened.computeIfAbsent(declared.equals(name) ? OTHER : declared, open).orElse(null);
   }
 
-  private Optional<AdoptedCache> open(String name, Front front) {
+  private Optional<AdoptedCache> open(String name, CacheUsage usage) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
-    if (!(front == Front.ASIDE ? options.isEnabled() : options.isAdopted())) {
+    if (!(usage == CacheUsage.ASIDE ? options.isEnabled() : options.isAdopted())) {
       return Optional.empty();
     }
-    usersOf(name).add(front);
+    usagesByName(name).add(usage);
     return engines.computeIfAbsent(name, absent -> build(name, options));
   }
 
@@ -214,7 +215,10 @@ public final class AdoptedStore {
     Supplier<String> reported = () -> protection.renames().reportedName(name);
     Wording wording =
         new AdoptedWording(
-            name.equals(OTHER) ? () -> "" : reported, properties, usersOf(name), timeoutAdvice);
+            name.equals(OTHER) ? () -> "" : reported,
+            properties,
+            usagesByName(name),
+            timeoutAdvice);
     try {
       var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
       options.apply(builder);

@@ -36,17 +36,17 @@ final class AdoptedWording extends PropertyWording {
     }
   }
 
-  private final Set<Front> fronts;
+  private final Set<CacheUsage> usages;
   private final String timeoutAdvice;
 
-  /** Keeps a live view of {@code fronts}, since another kind of cache may take the same name. */
+  /** Keeps a live view of {@code usages}, since another kind of cache may take the same name. */
   AdoptedWording(
       Supplier<String> cache,
       PaddockProperties properties,
-      Set<Front> fronts,
+      Set<CacheUsage> usages,
       String timeoutAdvice) {
     super(cache, properties);
-    this.fronts = fronts;
+    this.usages = usages;
     this.timeoutAdvice = timeoutAdvice;
   }
 
@@ -59,14 +59,14 @@ final class AdoptedWording extends PropertyWording {
   }
 
   private boolean isCoordinatedOnly() {
-    return fronts.size() == 1 && fronts.contains(Front.COORDINATED);
+    return usages.size() == 1 && usages.contains(CacheUsage.COORDINATED);
   }
 
   @Override
   protected @Nullable String name(String term) {
     return switch (term) {
       case FALLBACK -> null;
-      case OUTBOX -> fronts.contains(Front.ADOPTED) ? super.name(term) : null;
+      case OUTBOX -> usages.contains(CacheUsage.ADOPTED) ? super.name(term) : null;
       case CODEC -> isCoordinatedOnly() ? null : "the value serializer";
       default -> super.name(term);
     };
@@ -75,20 +75,20 @@ final class AdoptedWording extends PropertyWording {
   /** The key of a coordinated cache is a digest, and its value may not be in Redis at all. */
   @Override
   public boolean hasRedisKeys() {
-    return !fronts.contains(Front.COORDINATED);
+    return !usages.contains(CacheUsage.COORDINATED);
   }
 
   @Override
   public String outage() {
-    return Arrays.stream(Front.values())
-            .filter(fronts::contains)
+    return Arrays.stream(CacheUsage.values())
+            .filter(usages::contains)
             .map(this::outage)
             .collect(Collectors.joining(" "))
         + timeoutAdvice;
   }
 
-  private String outage(Front front) {
-    return switch (front) {
+  private String outage(CacheUsage usage) {
+    return switch (usage) {
       case ADOPTED ->
           "As without Paddock, a failed read goes to the CacheErrorHandler, which by default fails"
               + " the call. A handler that only logs lets the call run its method.";

@@ -39,7 +39,7 @@ final class ClientFailures {
   }
 
   /** Copies a timeout's type and cause, because callers may modify the exceptions they catch. */
-  static RuntimeException like(Throwable timeout) {
+  static RuntimeException copyTimeout(Throwable timeout) {
     Throwable cause = Objects.requireNonNullElse(timeout.getCause(), timeout);
     if (timeout instanceof QueryTimeoutException) {
       return new QueryTimeoutException(NOT_SENT, cause);

@@ -24,20 +24,20 @@ public final class GuardedRead {
   private final Coordinator coordinator;
   private final @Nullable Circuit circuit;
   private final Runnable onFailure;
-  private final boolean alwaysCarriesOn;
+  private final boolean callerSurvivesFailure;
   private final FactoryRoute route;
   private final byte[] key;
 
   public GuardedRead(
       Coordinator coordinator,
       @Nullable Circuit circuit,
-      boolean alwaysCarriesOn,
+      boolean callerSurvivesFailure,
       FactoryRoute route,
       byte[] key,
       Runnable onFailure) {
     this.coordinator = coordinator;
     this.circuit = circuit;
-    this.alwaysCarriesOn = alwaysCarriesOn;
+    this.callerSurvivesFailure = callerSurvivesFailure;
     this.route = route;
     this.key = key;
     this.onFailure = onFailure;
@@ -82,12 +82,12 @@ public final class GuardedRead {
 
   private @Nullable RuntimeException rejection() {
     Throwable timeout = circuit == null ? null : circuit.openedBy();
-    if (timeout == null || !(alwaysCarriesOn || requireNonNull(circuit).callersCarryOn())) {
+    if (timeout == null || !(callerSurvivesFailure || requireNonNull(circuit).callersSurvive())) {
       return null;
     }
     coordinator.suspectOutage();
     onFailure.run();
-    return ClientFailures.like(timeout);
+    return ClientFailures.copyTimeout(timeout);
   }
 
   private void onAnswer() {

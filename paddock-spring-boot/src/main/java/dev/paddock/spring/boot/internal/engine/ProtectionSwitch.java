@@ -48,11 +48,11 @@ public final class ProtectionSwitch
       "org.springframework.cloud.context.environment.EnvironmentChangeEvent";
 
   /** The {@code protection} properties. A copy, because a refresh rebinds the properties bean. */
-  private record Configured(
+  private record ConfiguredModes(
       ProtectionMode all,
       Map<String, ProtectionMode> byName,
       Map<String, ProtectionMode> byVariable) {
-    static Configured of(PaddockProperties properties) {
+    static ConfiguredModes of(PaddockProperties properties) {
       Map<String, ProtectionMode> byName = new HashMap<>();
       for (String name : properties.getCaches().keySet()) {
         CacheOptions.own(name, properties, CacheSettings::getProtection)
@@ -62,7 +62,7 @@ public final class ProtectionSwitch
       for (NamedSettings.Variable variable : NamedSettings.variables(properties)) {
         byVariable.computeIfAbsent(variable.cache(), name -> variable.settings().getProtection());
       }
-      return new Configured(
+      return new ConfiguredModes(
           Objects.requireNonNullElse(properties.getDefaults().getProtection(), ProtectionMode.ON),
           byName,
           byVariable);
@@ -78,27 +78,27 @@ public final class ProtectionSwitch
   }
 
   /** A switch at runtime, and the properties at that moment. */
-  private record Switch(ProtectionMode mode, Configured then, long sequence) {
+  private record Switch(ProtectionMode mode, ConfiguredModes then, long sequence) {
     /** Returns the mode. A property refresh may reduce protection, but cannot undo the switch. */
-    ProtectionMode get(List<String> names, Configured now) {
+    ProtectionMode get(List<String> names, ConfiguredModes now) {
       ProtectionMode configured = now.get(names);
       return configured != then.get(names) && configured.compareTo(mode) > 0 ? configured : mode;
     }
   }
 
   private final Environment environment;
-  private final Configured atStartup;
+  private final ConfiguredModes atStartup;
   private final Renames renames;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, Switch> switched = new ConcurrentHashMap<>();
   private final Map<AdoptedStore, Map<String, Coordinator>> engines = new HashMap<>();
-  private Configured configured;
+  private ConfiguredModes configured;
   private @Nullable Switch allSwitched;
   private long switches;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
-    this.atStartup = Configured.of(properties);
+    this.atStartup = ConfiguredModes.of(properties);
     this.configured = atStartup;
     this.renames = new Renames(properties);
   }
@@ -203,7 +203,7 @@ public final class ProtectionSwitch
   }
 
   /** Keeps the mode of a mistyped {@code protection}, and skips every other invalid value. */
-  private record Lenient(Configured before) implements BindHandler {
+  private record LenientBindHandler(ConfiguredModes before) implements BindHandler {
     @Override
     public @Nullable Object onFailure(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) {
@@ -218,8 +218,9 @@ public final class ProtectionSwitch
   }
 
   private void refresh() {
-    Configured before = configured;
-    configured = Configured.of(PropertyBinding.bind(environment, new Lenient(before)));
+    ConfiguredModes before = configured;
+    configured =
+        ConfiguredModes.of(PropertyBinding.bind(environment, new LenientBindHandler(before)));
     if (!configured.equals(before)) {
       Map<String, String> modes = new TreeMap<>();
       engines

@@ -97,8 +97,8 @@ public final class ForeignCache implements CommitRevocations.Target {
     return behavior().isFailing() || (!shared.revoker().isReachable() && limited() == null);
   }
 
-  public boolean goesThrough() {
-    return OpenLoad.goesThrough(adopted.engine());
+  public boolean skipsProtection() {
+    return OpenLoad.skipsProtection(adopted.engine());
   }
 
   /** Returns whether this is the L1 of a two-level cache, whose changes must not stop loads. */
@@ -191,7 +191,7 @@ public final class ForeignCache implements CommitRevocations.Target {
               .thenRun(
                   () -> {
                     if (!fence.isDone()) {
-                      onLateFence();
+                      onRevocationTimeout();
                     }
                   }),
           store().commandTimeout());
@@ -214,7 +214,7 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   @Override
-  public void onLateFence() {
+  public void onRevocationTimeout() {
     suspectOutage();
   }
 

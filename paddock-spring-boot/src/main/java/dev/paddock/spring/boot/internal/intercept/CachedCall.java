@@ -216,7 +216,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (async && atWriter.reachedWriter()) {
       captureContext();
     }
-    return found != null && atWriter.mayRefresh() && !OpenLoad.isDeep()
+    return found != null && atWriter.mayRefresh() && !OpenLoad.isDeeplyNested()
         ? unlessDue(read, found, async)
         : found;
   }
@@ -428,7 +428,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     Caller asking = caller();
     ResultKind kind = ResultKind.of(method);
     if (kind == ResultKind.BLOCKING) {
-      return goesThrough() ? callThrough() : loadBlocking();
+      return skipsProtection() ? callThrough() : loadBlocking();
     }
     AsyncResults results =
         new AsyncResults(
@@ -476,9 +476,9 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return reads.stream().anyMatch(read -> read.observed.reply() != null);
   }
 
-  private boolean goesThrough() {
-    return OpenLoad.isDeep()
-        && targets.stream().allMatch(target -> OpenLoad.goesThrough(target.entry().engine()));
+  private boolean skipsProtection() {
+    return OpenLoad.isDeeplyNested()
+        && targets.stream().allMatch(target -> OpenLoad.skipsProtection(target.entry().engine()));
   }
 
   private @Nullable Object callThrough() {
@@ -493,7 +493,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       }
     }
     Object result = run();
-    load(caller(), parent).storePlainly(ObjectUtils.unwrapOptional(result));
+    load(caller(), parent).storeWithoutLease(ObjectUtils.unwrapOptional(result));
     return result;
   }
 

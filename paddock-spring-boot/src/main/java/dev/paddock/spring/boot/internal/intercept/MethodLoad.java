@@ -128,10 +128,10 @@ final class MethodLoad {
     }
   }
 
-  /** Takes the result of a call that {@link OpenLoad#goesThrough goes through}. */
-  void storePlainly(@Nullable Object value) {
+  /** Takes the result of a call that {@link OpenLoad#skipsProtection goes through}. */
+  void storeWithoutLease(@Nullable Object value) {
     onResult(value);
-    targets.forEach(target -> load(target, parent).storePlainly(value));
+    targets.forEach(target -> load(target, parent).storeWithoutLease(value));
   }
 
   private String tracedName() {

@@ -124,11 +124,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     Callable<T> loader = traced(method);
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign != null) {
-      return foreign.goesThrough()
+      return foreign.skipsProtection()
           ? super.doGet(cache, key, method)
           : call.getOrLoad(foreign, key, () -> super.doGet(cache, key, loader));
     }
-    if (OpenLoad.isDeep() && isBlockingCall() && isProtecting(cache)) {
+    if (OpenLoad.isDeeplyNested() && isBlockingCall() && isProtecting(cache)) {
       // As a get and a put, the call takes less of the stack.
       Cache.ValueWrapper hit = doGet(cache, key);
       return hit == null ? callUnchecked(method) : (T) hit.get();
@@ -221,7 +221,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign != null) {
       Callable<T> method = traced(loader);
-      return foreign.goesThrough()
+      return foreign.skipsProtection()
           ? cache.get(key, loader)
           : call.getOrLoad(foreign, key, () -> cache.get(key, method));
     }

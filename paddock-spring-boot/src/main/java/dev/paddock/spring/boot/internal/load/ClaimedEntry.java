@@ -31,10 +31,10 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   protected volatile Reach reach;
 
   /** Whether this thread holds the key's lease from an earlier call in its transaction. */
-  private boolean held;
+  private boolean holdsLease;
 
   /** Whether the value is put without a lease, because the transaction holds too many already. */
-  private boolean putsPlainly;
+  private boolean putsWithoutLease;
 
   private boolean changesAtCommit;
 
@@ -64,10 +64,10 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent) {
-    held = ExpectedPut.isStillOpen(id);
+    holdsLease = ExpectedPut.isStillOpen(id);
     boolean full = storesAtCommit() && ExpectedPut.isFull();
-    putsPlainly = full && reach == Reach.FLEET;
-    reach = held || full ? Reach.CALLER : reach;
+    putsWithoutLease = full && reach == Reach.FLEET;
+    reach = holdsLease || full ? Reach.CALLER : reach;
     return new ClaimLoop<>(this, caller, parent, hit()).get(loader);
   }
 
@@ -76,12 +76,12 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
-      CompletableFuture<?> left) {
+      CompletableFuture<?> cancelled) {
     Hit<Object> hit = hit();
     // A subscriber in a reactive transaction does not refresh.
     return hit != null && caller.get().holdsConnection()
         ? CompletableFuture.<@Nullable Object>completedFuture(hit.value())
-        : new ClaimLoop<>(this, caller, parent, hit).retrieve(loader, left);
+        : new ClaimLoop<>(this, caller, parent, hit).retrieve(loader, cancelled);
   }
 
   @Override
@@ -89,24 +89,24 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     if (load.isGranted()) {
       return granted(load);
     }
-    if (held) {
+    if (holdsLease) {
       return immediately(put -> ExpectedPut.replaceValue(id, put));
     }
     // If protection was switched off during the wait, put the value as plain Spring would.
     boolean plain =
-        putsPlainly || (reach == Reach.FLEET && Coordinator.of(engine).bypass() != null);
+        putsWithoutLease || (reach == Reach.FLEET && Coordinator.of(engine).bypass() != null);
     return immediately(plain ? Runnable::run : put -> {});
   }
 
   @Override
-  public void putPlainly(Runnable put) {
+  public void putWithoutLease(Runnable put) {
     UncommittedLoad.beforePlainPut(this);
     put.run();
   }
 
   @Override
   public final boolean fenceIfEvicted() {
-    return CommitRevocations.fenceNow(engine, engineKey());
+    return CommitRevocations.revokeIfEvicted(engine, engineKey());
   }
 
   /** Records that the commit will evict or update this key before it puts the loaded value. */

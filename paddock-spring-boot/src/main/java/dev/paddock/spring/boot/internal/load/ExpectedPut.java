@@ -62,8 +62,8 @@ public final class ExpectedPut implements TransactionSynchronization {
     if (!TransactionSynchronizationManager.hasResource(Deferred.class)) {
       TransactionSynchronizationManager.bindResource(Deferred.class, new Deferred(new HashMap<>()));
     }
-    ExpectedPut fenced = deferred().put(id, expected);
-    expected.outdatedPuts = fenced == null ? 0 : fenced.outdatedPuts + 1;
+    ExpectedPut revoked = deferred().put(id, expected);
+    expected.outdatedPuts = revoked == null ? 0 : revoked.outdatedPuts + 1;
     load.defer();
     TransactionSynchronizationManager.registerSynchronization(expected);
   }

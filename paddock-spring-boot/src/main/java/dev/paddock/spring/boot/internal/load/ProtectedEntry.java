@@ -44,10 +44,10 @@ public interface ProtectedEntry {
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
-      CompletableFuture<?> left);
+      CompletableFuture<?> cancelled);
 
   /** Runs Spring's put for a method that ran without a lease, unless that would be unsafe. */
-  default void putPlainly(Runnable put) {
+  default void putWithoutLease(Runnable put) {
     put.run();
   }
 

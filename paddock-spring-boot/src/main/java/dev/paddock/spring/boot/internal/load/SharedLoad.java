@@ -54,7 +54,7 @@ public final class SharedLoad {
   public @Nullable Object get(Method<@Nullable Object> method) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      return offer(outer, method.apply(parent));
+      return deferToOuterLoad(outer, method.apply(parent));
     }
     return entry.get(
         load -> {
@@ -75,24 +75,25 @@ public final class SharedLoad {
   }
 
   /** Stores the result of a call that was nested too deeply to be protected. */
-  public void storePlainly(@Nullable Object value) {
+  public void storeWithoutLease(@Nullable Object value) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
       // A put now would block the enclosing load's result, which should be written last.
-      offer(outer, value);
+      deferToOuterLoad(outer, value);
     } else if (cacheable.test(value)) {
-      entry.putPlainly(() -> put.accept(value));
+      entry.putWithoutLease(() -> put.accept(value));
     }
   }
 
   public CompletableFuture<@Nullable Object> retrieve(
-      Method<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> left) {
+      Method<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> cancelled) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      return Workers.start(() -> method.apply(parent)).thenApply(value -> offer(outer, value));
+      return Workers.start(() -> method.apply(parent))
+          .thenApply(value -> deferToOuterLoad(outer, value));
     }
     return Workers.start(
-        () -> entry.retrieve(load -> start(load, method), this::claimant, parent, left));
+        () -> entry.retrieve(load -> start(load, method), this::claimant, parent, cancelled));
   }
 
   private CompletableFuture<@Nullable Object> start(
@@ -128,7 +129,7 @@ public final class SharedLoad {
     return caller.claimant().observedBy(caller.trace().waits(entry.engine().name()));
   }
 
-  private @Nullable Object offer(OpenLoad outer, @Nullable Object value) {
+  private @Nullable Object deferToOuterLoad(OpenLoad outer, @Nullable Object value) {
     if (cacheable.test(value)) {
       outer.nestedPut = () -> put.accept(value);
     }

@@ -40,12 +40,15 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
   /** Starts a method within a cache's load limit. Cancelling the result gives up its wait. */
   public static CompletableFuture<@Nullable Object> start(
       dev.paddock.Cache<?, ?> engine, Supplier<CompletableFuture<@Nullable Object>> method) {
-    CompletableFuture<Boolean> left = new CompletableFuture<>();
+    CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     CompletableFuture<@Nullable Object> result =
         new UnsharedEntry(engine, false)
             .retrieve(
-                load -> load.run(method::get), () -> Claimant.UNKNOWN, OpenLoad.current(), left);
-    result.whenComplete((value, failure) -> left.complete(true));
+                load -> load.run(method::get),
+                () -> Claimant.UNKNOWN,
+                OpenLoad.current(),
+                cancelled);
+    result.whenComplete((value, failure) -> cancelled.complete(true));
     return result;
   }
 
@@ -62,13 +65,13 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
-      CompletableFuture<?> left) {
+      CompletableFuture<?> cancelled) {
     return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null)
-        .retrieve(loader, left);
+        .retrieve(loader, cancelled);
   }
 
   @Override
-  public void putPlainly(Runnable put) {
+  public void putWithoutLease(Runnable put) {
     if (stores) {
       put.run();
     }

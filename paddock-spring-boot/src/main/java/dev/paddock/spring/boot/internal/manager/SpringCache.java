@@ -150,7 +150,7 @@ public final class SpringCache implements Cache, NativeCaching {
       reads.warnNotStored();
       return loadUnshared(key, valueLoader);
     }
-    if (OpenLoad.goesThrough(cache)) {
+    if (OpenLoad.skipsProtection(cache)) {
       ValueWrapper found = get(key);
       T value = found == null ? callLoader(key, valueLoader) : (T) found.get();
       if (found == null) {
@@ -414,7 +414,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Stores the result of a call that {@link OpenLoad#goesThrough is nested too deeply to be
+   * Stores the result of a call that {@link OpenLoad#skipsProtection is nested too deeply to be
    * protected}. Unlike a put, it stores nothing while the key is being loaded, even by an enclosing
    * call.
    */
@@ -432,7 +432,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public void put(Object key, @Nullable Object value) {
-    if (WriteIntent.current() == WriteIntent.FILL && OpenLoad.goesThrough(cache)) {
+    if (WriteIntent.current() == WriteIntent.FILL && OpenLoad.skipsProtection(cache)) {
       fill(key, value);
       return;
     }

@@ -149,7 +149,7 @@ final class Changes {
       }
 
       @Override
-      public boolean isAged() {
+      public boolean predatesCall() {
         return aged;
       }
     };

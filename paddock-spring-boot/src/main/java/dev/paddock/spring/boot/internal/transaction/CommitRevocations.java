@@ -37,10 +37,10 @@ public final class CommitRevocations {
     }
 
     /** Called if the commit's wait for the revocation times out. */
-    default void onLateFence() {}
+    default void onRevocationTimeout() {}
   }
 
-  private record Unawaited(Target cache) implements Target {
+  private record BackgroundTarget(Target cache) implements Target {
     @Override
     public @Nullable Pending fence(Collection<KeyRange> ranges) {
       cache.fence(ranges);
@@ -49,7 +49,7 @@ public final class CommitRevocations {
   }
 
   /** Collects the {@code beforeInvocation} evictions of the current annotated method. */
-  private static final CallLocal<CommitRevocations> OF_METHOD = new CallLocal<>();
+  private static final CallLocal<CommitRevocations> COLLECTOR = new CallLocal<>();
 
   private final Map<Target, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
@@ -57,7 +57,7 @@ public final class CommitRevocations {
 
   /** Runs an eviction, and records its keys here unless a read-write transaction records them. */
   public void collect(Runnable eviction) {
-    OF_METHOD.run(this, eviction);
+    COLLECTOR.run(this, eviction);
   }
 
   public boolean isEmpty() {
@@ -66,7 +66,7 @@ public final class CommitRevocations {
 
   /** Revokes leases now and again at the commit, without waiting either time. */
   public static void inBackground(Target cache, List<KeyRange> ranges) {
-    Target unawaited = new Unawaited(cache);
+    Target unawaited = new BackgroundTarget(cache);
     unawaited.fence(ranges);
     ranges.forEach(range -> add(unawaited, range));
   }
@@ -74,7 +74,7 @@ public final class CommitRevocations {
   /** Records an eviction in this thread's read-write transaction, or else for {@link #collect}. */
   public static void add(Target cache, KeyRange range) {
     CommitRevocations own =
-        CacheTransaction.mayWrite() ? CacheTransaction.begin().revocations : OF_METHOD.get();
+        CacheTransaction.mayWrite() ? CacheTransaction.begin().revocations : COLLECTOR.get();
     if (own != null) {
       own.evictions.computeIfAbsent(cache, any -> new LinkedHashSet<>()).add(range);
       if (range.isPattern()) {
@@ -87,7 +87,7 @@ public final class CommitRevocations {
    * Stops the loads of a key now if this thread's transaction has evicted it, because they read the
    * old row. Returns whether it has evicted the key.
    */
-  public static boolean fenceNow(dev.paddock.Cache<?, ?> engine, byte[] engineKey) {
+  public static boolean revokeIfEvicted(dev.paddock.Cache<?, ?> engine, byte[] engineKey) {
     CacheTransaction transaction = CacheTransaction.current();
     if (transaction == null) {
       return false;
@@ -123,7 +123,7 @@ public final class CommitRevocations {
     for (Map.Entry<Target, @Nullable Pending> each : fences.entrySet()) {
       Pending fence = each.getValue();
       if (fence != null && fence.settled().join() && !fence.isDone()) {
-        each.getKey().onLateFence();
+        each.getKey().onRevocationTimeout();
         return;
       }
     }

@@ -27,7 +27,7 @@ public final class OutboxDeliveries {
   private static final ThreadLocal<@Nullable OutboxDeliveries> STARTED = new ThreadLocal<>();
 
   private volatile CompletableFuture<?> deliveries = CompletableFuture.allOf();
-  private CompletableFuture<?> followers = CompletableFuture.allOf();
+  private CompletableFuture<?> laterWrites = CompletableFuture.allOf();
 
   private OutboxDeliveries() {}
 
@@ -59,9 +59,9 @@ public final class OutboxDeliveries {
   /** Runs a write once the deliveries have ended. {@link #await} then waits for that too. */
   public void follow(Runnable write, Executor executor) {
     // Read the field again, because the write's own transaction may have committed meanwhile.
-    followers =
+    laterWrites =
         CompletableFuture.allOf(
-            followers, deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));
+            laterWrites, deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));
   }
 
   public static boolean anyStarted() {
@@ -76,7 +76,7 @@ public final class OutboxDeliveries {
     }
     STARTED.remove();
     try {
-      CompletableFuture.allOf(started.deliveries, started.followers)
+      CompletableFuture.allOf(started.deliveries, started.laterWrites)
           .get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

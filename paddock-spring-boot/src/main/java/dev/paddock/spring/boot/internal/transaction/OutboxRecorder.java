@@ -55,6 +55,6 @@ public interface OutboxRecorder {
   default @Nullable ValueCheck checkOfPutIfAbsent(
       String name, Cache<Object, ?> engine, Object key) {
     ValueCheck check = checkOfPut(name, engine, key);
-    return check != null && check.isAged() ? check : null;
+    return check != null && check.predatesCall() ? check : null;
   }
 }

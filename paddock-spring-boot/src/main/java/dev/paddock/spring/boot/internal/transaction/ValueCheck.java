@@ -19,11 +19,11 @@ public interface ValueCheck {
   CompletableFuture<Boolean> isCurrent();
 
   /** Returns whether the value was read before the call that puts it, and so may be outdated. */
-  boolean isAged();
+  boolean predatesCall();
 
   /** Completes with whether the put should be sent. */
   default CompletableFuture<Boolean> beforePut() {
-    return isAged() ? isCurrent() : CompletableFuture.completedFuture(true);
+    return predatesCall() ? isCurrent() : CompletableFuture.completedFuture(true);
   }
 
   /** Undoes a put, however it has ended, if an invalidation may have overtaken it. */

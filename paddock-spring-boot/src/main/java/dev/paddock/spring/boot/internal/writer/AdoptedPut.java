@@ -54,12 +54,12 @@ public record AdoptedPut(
   @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
   public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
     writes.run(
-        revoking(value),
+        revokingChange(value),
         () -> {
           if (due.join()) {
             return own.send();
           }
-          writes.writer().uncounted().remove(writes.cache().name(), key);
+          writes.writer().withoutStatistics().remove(writes.cache().name(), key);
           return null;
         });
   }
@@ -76,14 +76,15 @@ public record AdoptedPut(
 
   /** Evicts the key at this put's place in the order of writes. */
   public void enqueueEviction() {
-    writes.inBackground(() -> writes.cache().writes().evict(revoking(null)));
+    writes.inBackground(() -> writes.cache().writes().evict(revokingChange(null)));
   }
 
   public CompletionStage<?> store() {
     WriterBinding writer = writes.writer();
     return writer
         .route()
-        .withDeadline(() -> writer.uncounted().store(writes.cache().name(), key, value, ttl));
+        .withDeadline(
+            () -> writer.withoutStatistics().store(writes.cache().name(), key, value, ttl));
   }
 
   Change change() {
@@ -91,7 +92,7 @@ public record AdoptedPut(
   }
 
   /** Returns a change that always revokes leases, for a put that may end as an eviction. */
-  private Change revoking(byte @Nullable [] stored) {
+  private Change revokingChange(byte @Nullable [] stored) {
     return writes.change(KeyRange.key(key), stored, writes.deleter());
   }
 }

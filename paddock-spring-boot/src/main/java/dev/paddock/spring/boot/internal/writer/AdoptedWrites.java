@@ -32,7 +32,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   private static final Duration SCAN_WAIT = Duration.ofMinutes(1);
 
   /** Sends a write's revocations on the calling thread where possible. */
-  private record Caller(WriterBinding writer, Duration patience) implements Writes.Sender {
+  private record Caller(WriterBinding writer, Duration maxWait) implements Writes.Sender {
     @Override
     public CompletableFuture<?> start(Supplier<CompletableFuture<?>> step) {
       CompletableFuture<?> started;
@@ -41,8 +41,8 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         thread.sendUntil(started::isDone);
       }
       FactoryRoute route = writer.route();
-      if (route.isPlain() || patience.equals(REVOKE_WAIT) || route.answersWithin(REVOKE_WAIT)) {
-        Workers.awaitQuietly(started, patience);
+      if (route.isPlain() || maxWait.equals(REVOKE_WAIT) || route.answersWithin(REVOKE_WAIT)) {
+        Workers.awaitQuietly(started, maxWait);
       }
       if (writer.revokesOnSameServer() || !started.isCompletedExceptionally()) {
         return started;
@@ -72,13 +72,13 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   /** Evicts without waiting, and revokes the calling thread's own leases too. */
   public void evictInBackground(byte[] key) {
-    cache.writes().evict(new Change(inEngine(KeyRange.key(key)), null, deleter(), List.of()));
+    cache.writes().evict(new Change(toEngineRange(KeyRange.key(key)), null, deleter(), List.of()));
   }
 
   /** Returns the stored bytes, or null if there are none or an unconfirmed write outdates them. */
   public byte @Nullable [] stored(byte[] key) {
     WriterKey read = new WriterKey(writer, cache, key);
-    return read.settle() ? read.readAgain() : null;
+    return read.awaitPendingWrites() ? read.readAgain() : null;
   }
 
   public boolean isBackground() {
@@ -100,17 +100,17 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   Change change(KeyRange range, byte @Nullable [] value, Deleter deleter) {
-    KeyRange changed = inEngine(range);
+    KeyRange changed = toEngineRange(range);
     return new Change(changed, value, deleter, ownGrants(List.of(changed)));
   }
 
-  List<Grant> ownGrants(Collection<KeyRange> inEngine) {
-    return ExpectedPut.ownGrants(writer.store(), inEngine);
+  List<Grant> ownGrants(Collection<KeyRange> toEngineRange) {
+    return ExpectedPut.ownGrants(writer.store(), toEngineRange);
   }
 
   Change changeOfPut(byte[] key, byte[] value, @Nullable Duration ttl) {
     Deleter deleter = deleter();
-    KeyRange changed = inEngine(KeyRange.key(key));
+    KeyRange changed = toEngineRange(KeyRange.key(key));
     List<Grant> own = ownGrants(List.of(changed));
     boolean revokes = cache.writes().putRevokes(ttl, deleter, own);
     return new Change(changed, value, deleter, own, revokes);
@@ -122,7 +122,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         : new CustomWriterDeleter(writer, cache.name());
   }
 
-  KeyRange inEngine(KeyRange range) {
+  KeyRange toEngineRange(KeyRange range) {
     byte[] bytes = writer.engineKey(range.bytes());
     return range.isPattern() ? KeyRange.pattern(bytes) : KeyRange.key(bytes);
   }

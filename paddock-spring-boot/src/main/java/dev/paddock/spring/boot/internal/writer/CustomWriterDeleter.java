@@ -24,7 +24,7 @@ final class CustomWriterDeleter extends FactoryDeleter {
   @Override
   public CompletionStage<?> delete(byte[] engineKey, @Nullable String keep) {
     byte[] key = writer.applicationKey(engineKey);
-    RedisCacheWriter target = writer.uncounted();
+    RedisCacheWriter target = writer.withoutStatistics();
     return writer
         .route()
         .run(
@@ -44,7 +44,7 @@ final class CustomWriterDeleter extends FactoryDeleter {
   @Override
   public CompletionStage<?> deleteAll(byte[] enginePattern, Sweep sweep) {
     byte[] pattern = writer.applicationKey(enginePattern);
-    RedisCacheWriter target = writer.uncounted();
+    RedisCacheWriter target = writer.withoutStatistics();
     return writer
         .route()
         .run(

@@ -138,6 +138,6 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
   public Runnable removal() {
     WriterKey key = read;
-    return () -> key.writer().uncounted().remove(key.cache().name(), key.key());
+    return () -> key.writer().withoutStatistics().remove(key.cache().name(), key.key());
   }
 }

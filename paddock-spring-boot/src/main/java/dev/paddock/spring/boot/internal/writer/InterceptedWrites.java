@@ -31,25 +31,25 @@ import org.jspecify.annotations.Nullable;
 final class InterceptedWrites {
   private final WriterBinding writer;
   private final AdoptedCache cache;
-  private final StoreWriters siblings;
+  private final StoreWriters storeWriters;
   private final AdoptedWrites writes;
 
-  InterceptedWrites(WriterBinding writer, AdoptedCache cache, StoreWriters siblings) {
+  InterceptedWrites(WriterBinding writer, AdoptedCache cache, StoreWriters storeWriters) {
     this.writer = writer;
     this.cache = cache;
-    this.siblings = siblings;
+    this.storeWriters = storeWriters;
     this.writes = new AdoptedWrites(writer, cache);
   }
 
   /** Revokes leases at the commit, which waits for that only if the eviction has waited too. */
-  private record Commit(AdoptedWrites writes, StoreWriters siblings, boolean waits)
+  private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean waits)
       implements CommitRevocations.Target {
     @Override
     public Writes.@Nullable Pending fence(Collection<KeyRange> ranges) {
       Writes.Pending fence =
           writes.cache().writes().fence(ranges, writes.deleter(), writes.ownGrants(ranges));
       // With the outbox, the commit must not wait for Redis while it holds its connection.
-      return waits && !siblings.hasOutbox() ? fence : null;
+      return waits && !storeWriters.hasOutbox() ? fence : null;
     }
   }
 
@@ -58,7 +58,7 @@ final class InterceptedWrites {
     AdoptedPut put = new AdoptedPut(writes, key, value, ttl, own);
     Bypass bypass = unprotectedPut(key);
     if (bypass == null) {
-      siblings.outbox().put(put);
+      storeWriters.outbox().put(put);
     } else if (!put.endsLoad()) {
       if (bypass.revokes() && !put.isFill()) {
         Change change = put.change();
@@ -77,14 +77,14 @@ final class InterceptedWrites {
     if (unprotectedPut(key) != null) {
       return call.proceed();
     }
-    return siblings
+    return storeWriters
         .outbox()
         .putIfAbsent(
             writes,
             key,
             (byte[]) requireNonNull(call.getArguments()[2]),
             () -> {
-              if (!new WriterKey(writer, cache, key).settle()) {
+              if (!new WriterKey(writer, cache, key).awaitPendingWrites()) {
                 // putIfAbsent must not return an evicted value, so a failed delete throws.
                 writes.deleteNow(KeyRange.key(key));
               }
@@ -97,13 +97,13 @@ final class InterceptedWrites {
     if (bypass != null) {
       if (bypass.revokes()) {
         CommitRevocations.inBackground(
-            new Commit(writes, siblings, false), List.of(writes.inEngine(range)));
+            new CommitTarget(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
       }
       return call.proceed();
     }
-    siblings.outbox().beforeEviction(writes, range);
+    storeWriters.outbox().beforeEviction(writes, range);
     if (WriteIntent.current() == WriteIntent.RECORD) {
-      return nothing(call);
+      return emptyResult(call);
     }
     boolean reports = call.getMethod().getReturnType() != void.class;
     boolean waits = reports || !writes.isBackground();
@@ -133,8 +133,9 @@ final class InterceptedWrites {
     } else {
       result = writes.run(writes.change(range, null, writes.deleter()), call::proceed);
     }
-    CommitRevocations.add(new Commit(writes, siblings, waits), writes.inEngine(range));
-    return result == null ? nothing(call) : result;
+    CommitRevocations.add(
+        new CommitTarget(writes, storeWriters, waits), writes.toEngineRange(range));
+    return result == null ? emptyResult(call) : result;
   }
 
   /**
@@ -150,7 +151,8 @@ final class InterceptedWrites {
 
   /** Treats a key as evicted by this thread's transaction, which is about to load it. */
   void onDeferredWrite(byte[] key) {
-    CommitRevocations.add(new Commit(writes, siblings, false), writes.inEngine(KeyRange.key(key)));
+    CommitRevocations.add(
+        new CommitTarget(writes, storeWriters, false), writes.toEngineRange(KeyRange.key(key)));
   }
 
   /**
@@ -160,15 +162,15 @@ final class InterceptedWrites {
   private @Nullable Bypass unprotectedWrite(KeyRange range) {
     Bypass bypass = cache.bypass();
     return bypass == null
-            || siblings.hasOutbox()
-            || cache.writes().hasBackgroundPut(writes.inEngine(range))
+            || storeWriters.hasOutbox()
+            || cache.writes().hasBackgroundPut(writes.toEngineRange(range))
         ? null
         : bypass;
   }
 
   private @Nullable Bypass unprotectedPut(byte[] key) {
     Bypass bypass = unprotectedWrite(KeyRange.key(key));
-    return bypass == null || cache.writes().mayChange(writes.inEngine(KeyRange.key(key)))
+    return bypass == null || cache.writes().mayChange(writes.toEngineRange(KeyRange.key(key)))
         ? null
         : bypass;
   }
@@ -189,7 +191,7 @@ final class InterceptedWrites {
   }
 
   /** Returns the result of an eviction that has removed nothing. */
-  static @Nullable Object nothing(MethodInvocation call) {
+  static @Nullable Object emptyResult(MethodInvocation call) {
     return call.getMethod().getReturnType() == boolean.class ? false : null;
   }
 }

@@ -44,14 +44,14 @@ final class ProtectedRead {
   private final WriterBinding writer;
   private final AdoptedCache cache;
   private final byte[] key;
-  private final StoreWriters siblings;
+  private final StoreWriters storeWriters;
   private final WriterKey access;
 
-  ProtectedRead(WriterBinding writer, AdoptedCache cache, byte[] key, StoreWriters siblings) {
+  ProtectedRead(WriterBinding writer, AdoptedCache cache, byte[] key, StoreWriters storeWriters) {
     this.writer = writer;
     this.cache = cache;
     this.key = key;
-    this.siblings = siblings;
+    this.storeWriters = storeWriters;
     this.access = new WriterKey(writer, cache, key);
   }
 
@@ -59,7 +59,7 @@ final class ProtectedRead {
     OutboxDeliveries.await();
     WriterRead read = WriterRead.current();
     if (read != null) {
-      read.onAsked(cache);
+      read.onCacheAccess(cache);
     }
     return read;
   }
@@ -73,7 +73,8 @@ final class ProtectedRead {
     if (OpenLoad.isReplacing(access::id)) {
       return onReply(read, reply(null, true));
     }
-    byte[] value = onReply(read, guarded(read, false).get(() -> read(() -> (byte[]) invoke(call))));
+    byte[] value =
+        onReply(read, withCircuitBreaker(read, false).get(() -> read(() -> (byte[]) invoke(call))));
     if (value == null) {
       onMiss(read);
     }
@@ -82,12 +83,12 @@ final class ProtectedRead {
 
   private void onMiss(@Nullable WriterRead read) {
     if (read != null && read.followsDeferredWrite()) {
-      new InterceptedWrites(writer, cache, siblings).onDeferredWrite(key);
+      new InterceptedWrites(writer, cache, storeWriters).onDeferredWrite(key);
     }
   }
 
   private WriterRead.Reply read(Supplier<byte @Nullable []> command) {
-    boolean trusted = access.settle();
+    boolean trusted = access.awaitPendingWrites();
     return reply(command.get(), trusted);
   }
 
@@ -95,7 +96,7 @@ final class ProtectedRead {
     return new WriterRead.Reply(access, value, trusted ? State.ANSWERED : State.UNTRUSTED);
   }
 
-  private GuardedRead guarded(@Nullable WriterRead read, boolean sync) {
+  private GuardedRead withCircuitBreaker(@Nullable WriterRead read, boolean sync) {
     return new GuardedRead(
         cache.coordinator(),
         access.circuit(),
@@ -106,7 +107,7 @@ final class ProtectedRead {
           if (read != null) {
             WriterRead.Reply failed = new WriterRead.Reply(access, null, State.FAILED);
             if (sync) {
-              read.onSynchronized(failed);
+              read.onSyncLookup(failed);
             } else {
               read.onReply(failed);
             }
@@ -123,7 +124,7 @@ final class ProtectedRead {
     if (OpenLoad.isReplacing(access::id)) {
       return CompletableFuture.<byte @Nullable []>completedFuture(onReply(read, reply(null, true)));
     }
-    return guarded(read, false).retrieve(() -> retrieve(read, call));
+    return withCircuitBreaker(read, false).retrieve(() -> retrieve(read, call));
   }
 
   private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
@@ -175,14 +176,14 @@ final class ProtectedRead {
       RedisCacheWriter target = writer.target();
       Supplier<byte @Nullable []> command =
           () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-      miss = guarded(read, true).get(() -> read(command));
+      miss = withCircuitBreaker(read, true).get(() -> read(command));
       if (onReply(null, miss) != null) {
         if (read != null) {
-          read.onSynchronized(miss);
+          read.onSyncLookup(miss);
         }
         if (timeToIdle
             || access.refreshes() == null
-            || OpenLoad.isDeep()
+            || OpenLoad.isDeeplyNested()
             || !DueHit.isDue(
                 miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
           return miss.value();
@@ -231,14 +232,14 @@ final class ProtectedRead {
             value -> true,
             value -> {
               byte[] bytes = (byte[]) requireNonNull(value);
-              siblings.outbox().beforeStore(new AdoptedWrites(writer, cache), key);
+              storeWriters.outbox().beforeStore(new AdoptedWrites(writer, cache), key);
               if (!ExpectedPut.fills(access.id(), bytes, ttl)) {
                 access.put(bytes, ttl, false);
               }
             });
-    if (due == null && OpenLoad.goesThrough(cache.engine())) {
+    if (due == null && OpenLoad.skipsProtection(cache.engine())) {
       byte[] value = loader.get();
-      load.storePlainly(value);
+      load.storeWithoutLease(value);
       return value;
     }
     try {

@@ -27,7 +27,7 @@ record UnprotectedKey(
     WriterBinding writer,
     AdoptedCache cache,
     byte[] key,
-    StoreWriters siblings,
+    StoreWriters storeWriters,
     @Nullable Observation observation) {
   /** Serves the writer's {@code get} and {@code retrieve}. */
   @Nullable Object read(MethodInvocation call) throws Throwable {
@@ -37,7 +37,7 @@ record UnprotectedKey(
     if (lookup != null) {
       lookup.onBypass(key, loads ? null : observation);
     }
-    if (loads && (siblings.hasOutbox() || (observation != null && !mayLock(call)))) {
+    if (loads && (storeWriters.hasOutbox() || (observation != null && !mayLock(call)))) {
       return getThenLoad(call.getArguments());
     }
     if (observation == null) {
@@ -113,7 +113,7 @@ record UnprotectedKey(
     WriteIntent.FILL.run(
         () -> {
           try {
-            new InterceptedWrites(writer, cache, siblings)
+            new InterceptedWrites(writer, cache, storeWriters)
                 .put(key, value, ttl, () -> store(value, ttl));
           } catch (Throwable e) {
             throw SharedLoad.unchecked(e);
@@ -134,7 +134,8 @@ record UnprotectedKey(
   /** Waits for the write, even of a background writer, and learns whether a value was there. */
   private byte[] store(byte[] value, @Nullable Duration ttl) {
     // This writes only if the key is still missing, and then returns the very same array.
-    boolean wasStored = writer.uncounted().get(cache.name(), key, () -> value, ttl, false) != value;
+    boolean wasStored =
+        writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false) != value;
     if (observation != null) {
       observation.onCheck(wasStored);
     }
@@ -152,9 +153,9 @@ record UnprotectedKey(
       return;
     }
     if (writer.targetWritesInBackground()) {
-      observation.checkAsync(() -> writer.uncounted().retrieve(cache.name(), key));
+      observation.checkAsync(() -> writer.withoutStatistics().retrieve(cache.name(), key));
     } else {
-      observation.check(() -> writer.uncounted().get(cache.name(), key));
+      observation.check(() -> writer.withoutStatistics().get(cache.name(), key));
     }
   }
 }

@@ -32,7 +32,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  */
 public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
-  private final RedisCacheWriter uncounted;
+  private final RedisCacheWriter withoutStatistics;
   private final CacheStatisticsCollector statistics;
   private final AdoptedStore store;
   private final Shared shared;
@@ -59,7 +59,7 @@ public abstract sealed class WriterBinding {
       Placement placement) {
     boolean standard = SpringInternals.isDefault(target);
     this.target = target;
-    this.uncounted =
+    this.withoutStatistics =
         standard ? target.withStatisticsCollector(CacheStatisticsCollector.none()) : target;
     this.statistics = SpringInternals.statistics(target);
     this.store = shared.store();
@@ -75,8 +75,8 @@ public abstract sealed class WriterBinding {
   }
 
   /** Returns the writer for Paddock's own commands, which cache statistics do not count. */
-  RedisCacheWriter uncounted() {
-    return uncounted;
+  RedisCacheWriter withoutStatistics() {
+    return withoutStatistics;
   }
 
   CacheStatisticsCollector statistics() {

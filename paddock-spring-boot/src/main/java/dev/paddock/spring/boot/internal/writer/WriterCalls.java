@@ -22,7 +22,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 /** Passes each call of an adopted cache writer to the class that serves it. */
 public final class WriterCalls {
   private final AdoptedStore store;
-  private final StoreWriters siblings;
+  private final StoreWriters storeWriters;
   private final WriterBinding writer;
 
   /**
@@ -33,8 +33,8 @@ public final class WriterCalls {
   public WriterCalls(
       RedisCacheWriter target, AdoptedStore store, Function<String, @Nullable String> prefixes) {
     this.store = store;
-    this.siblings = StoreWriters.of(store);
-    this.writer = siblings.bind(target, prefixes);
+    this.storeWriters = StoreWriters.of(store);
+    this.writer = storeWriters.bind(target, prefixes);
   }
 
   public WriterBinding writer() {
@@ -42,7 +42,7 @@ public final class WriterCalls {
   }
 
   public boolean hasOutbox() {
-    return siblings.hasOutbox();
+    return storeWriters.hasOutbox();
   }
 
   /** Returns a cache, or null if it is to work as it does without Paddock. */
@@ -58,7 +58,7 @@ public final class WriterCalls {
         WriteIntent.current() == WriteIntent.RECORD
             && call.getArguments().length == 2
             && call.getMethod().getReturnType().isPrimitive();
-    return skipped ? InterceptedWrites.nothing(call) : call.proceed();
+    return skipped ? InterceptedWrites.emptyResult(call) : call.proceed();
   }
 
   /** Serves a method whose first arguments are a cache's name and a key or pattern. */
@@ -95,7 +95,7 @@ public final class WriterCalls {
     Bypass bypass = cache.bypass();
     if (bypass != null) {
       UnprotectedKey unprotected =
-          new UnprotectedKey(writer, cache, key, siblings, bypass.observation());
+          new UnprotectedKey(writer, cache, key, storeWriters, bypass.observation());
       WriterRead lookup = WriterRead.current();
       if (reads && (lookup == null || !lookup.isRepeat())) {
         return unprotected.read(call);
@@ -111,23 +111,24 @@ public final class WriterCalls {
     return switch (method) {
       case "get" ->
           args.length == 5
-              ? new ProtectedRead(writer, cache, key, siblings)
+              ? new ProtectedRead(writer, cache, key, storeWriters)
                   .getOrLoad(
                       (Supplier<byte[]>) requireNonNull(args[2]),
                       (Duration) args[3],
                       Boolean.TRUE.equals(args[4]))
-              : new ProtectedRead(writer, cache, key, siblings).get(call);
-      case "retrieve" -> new ProtectedRead(writer, cache, key, siblings).retrieve(call);
+              : new ProtectedRead(writer, cache, key, storeWriters).get(call);
+      case "retrieve" -> new ProtectedRead(writer, cache, key, storeWriters).retrieve(call);
       case "put" ->
           args.length == 4 && args[2] instanceof byte[] value
-              ? new InterceptedWrites(writer, cache, siblings)
+              ? new InterceptedWrites(writer, cache, storeWriters)
                   .put(key, value, (Duration) args[3], call::proceed)
               : call.proceed();
-      case "putIfAbsent" -> new InterceptedWrites(writer, cache, siblings).putIfAbsent(key, call);
+      case "putIfAbsent" ->
+          new InterceptedWrites(writer, cache, storeWriters).putIfAbsent(key, call);
       case "evict", "evictIfPresent", "remove" ->
-          new InterceptedWrites(writer, cache, siblings).evict(KeyRange.key(key), call);
+          new InterceptedWrites(writer, cache, storeWriters).evict(KeyRange.key(key), call);
       case "clear", "clean", "invalidate" ->
-          new InterceptedWrites(writer, cache, siblings).evict(KeyRange.pattern(key), call);
+          new InterceptedWrites(writer, cache, storeWriters).evict(KeyRange.pattern(key), call);
       default -> call.proceed();
     };
   }

@@ -55,7 +55,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
    * Waits for this process's unconfirmed writes of the key. Returns false if Redis may still hold a
    * value that they remove, and throws what the read would throw if Redis is unreachable.
    */
-  boolean settle() {
+  boolean awaitPendingWrites() {
     if (cache.writes().isIdle()) {
       return true;
     }
@@ -80,11 +80,11 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   }
 
   byte @Nullable [] readAgain() {
-    return writer.uncounted().get(cache.name(), key);
+    return writer.withoutStatistics().get(cache.name(), key);
   }
 
   CompletableFuture<?> retrieveAgain() {
-    return writer.uncounted().retrieve(cache.name(), key);
+    return writer.withoutStatistics().retrieve(cache.name(), key);
   }
 
   /** Stores a value without a lease. To block, a background writer needs its get-or-load method. */
@@ -95,7 +95,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     if (background || !writer.isBackground()) {
       writer.target().put(cache.name(), key, value, ttl);
     } else {
-      writer.uncounted().get(cache.name(), key, () -> value, ttl, false);
+      writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false);
       writer.statistics().incPuts(cache.name());
     }
   }

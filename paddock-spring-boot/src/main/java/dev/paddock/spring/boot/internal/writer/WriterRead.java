@@ -41,7 +41,7 @@ public final class WriterRead {
     public void onLoad() {
       Circuit circuit = state == State.FAILED ? read.circuit() : null;
       if (circuit != null) {
-        circuit.carriedOn();
+        circuit.onCallerSurvived();
       }
     }
 
@@ -68,11 +68,11 @@ public final class WriterRead {
   private final Object key;
   private volatile @Nullable Reply reply;
   private final Thread reader = Thread.currentThread();
-  private volatile @Nullable Thread replier;
+  private volatile @Nullable Thread replyThread;
   private int reads;
-  private volatile @Nullable AdoptedCache asked;
+  private volatile @Nullable AdoptedCache accessedCache;
   private byte @Nullable [] replay;
-  private @Nullable Reply synchronizedRead;
+  private @Nullable Reply syncReply;
   private @Nullable Reply rejected;
   private boolean copied;
   private volatile byte @Nullable [] bypassed;
@@ -117,14 +117,14 @@ public final class WriterRead {
 
   void onReply(Reply received) {
     if (replay == null) {
-      replier = Thread.currentThread();
+      replyThread = Thread.currentThread();
       reply = received;
     }
   }
 
   /** Notes a {@code sync} lookup that found a value or failed. */
-  void onSynchronized(Reply ended) {
-    synchronizedRead = synchronizedRead == null ? ended : synchronizedRead;
+  void onSyncLookup(Reply ended) {
+    syncReply = syncReply == null ? ended : syncReply;
   }
 
   /**
@@ -132,7 +132,7 @@ public final class WriterRead {
    * Returns false if the first lookup was an ordinary miss.
    */
   public boolean reject() {
-    rejected = synchronizedRead;
+    rejected = syncReply;
     return rejected != null;
   }
 
@@ -157,7 +157,7 @@ public final class WriterRead {
 
   /** Returns whether the current thread is the Redis client's, which delivered the reply. */
   public boolean onClientThread() {
-    return Thread.currentThread().equals(replier) && !reader.equals(replier);
+    return Thread.currentThread().equals(replyThread) && !reader.equals(replyThread);
   }
 
   /** Returns whether this repeats a protected lookup, and so must not read from Redis again. */
@@ -184,20 +184,20 @@ public final class WriterRead {
     return observation;
   }
 
-  void onAsked(AdoptedCache cache) {
-    asked = cache;
+  void onCacheAccess(AdoptedCache cache) {
+    accessedCache = cache;
   }
 
   /** Returns the engine of the cache that was asked, if it has a load limit. */
   public dev.paddock.@Nullable Cache<Object, Object> limitedEngine() {
-    AdoptedCache cache = asked;
+    AdoptedCache cache = accessedCache;
     return cache != null && cache.engine().configuration().loadLimit() != null
         ? cache.engine()
         : null;
   }
 
   public boolean mayRefresh() {
-    AdoptedCache cache = asked;
+    AdoptedCache cache = accessedCache;
     return cache != null && cache.coordinator().refreshes() != null;
   }
 

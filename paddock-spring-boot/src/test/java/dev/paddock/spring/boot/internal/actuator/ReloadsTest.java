@@ -49,8 +49,8 @@ final class ReloadsTest {
       load(Integer.parseInt(seconds), loadsHere, 10);
     }
 
-    assertThat(reloads.awaitExpiries("posts", ofSeconds(60))).isEqualTo(expected);
-    assertThat(reloads.awaitExpiries("other", ofSeconds(60))).isFalse();
+    assertThat(reloads.hasWaitsAtExpiry("posts", ofSeconds(60))).isEqualTo(expected);
+    assertThat(reloads.hasWaitsAtExpiry("other", ofSeconds(60))).isFalse();
   }
 
   @Test
@@ -60,6 +60,6 @@ final class ReloadsTest {
       load(60, true, 0);
     }
 
-    assertThat(reloads.awaitExpiries("posts", ofSeconds(60))).isFalse();
+    assertThat(reloads.hasWaitsAtExpiry("posts", ofSeconds(60))).isFalse();
   }
 }

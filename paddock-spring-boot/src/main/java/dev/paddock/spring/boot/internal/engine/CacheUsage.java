@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.engine;
 
 /** The ways in which an application uses the engine of an {@link AdoptedCache}. */
-public enum Front {
+public enum CacheUsage {
   ADOPTED,
   COORDINATED,
   ASIDE

@@ -15,9 +15,9 @@ import java.util.Map;
  *
  * @param avoided misses that another caller's load answered
  * @param avoidable observed loads that protection would have avoided
- * @param vainWaits waits that did not end with another caller's value
+ * @param wastedWaits waits that did not end with another caller's value
  */
-record Figures(
+record ReportStats(
     long calls,
     long hits,
     long loads,
@@ -25,14 +25,14 @@ record Figures(
     long avoided,
     long avoidable,
     long waits,
-    long vainWaits,
+    long wastedWaits,
     long waitNanos,
     long refreshes,
     long confirmingLoads,
     int peakLoads) {
 
-  static Figures of(Observation.Counts observed) {
-    return new Figures(
+  static ReportStats of(Observation.Counts observed) {
+    return new ReportStats(
         observed.reads(),
         observed.hits(),
         observed.loads(),
@@ -47,8 +47,8 @@ record Figures(
         observed.peakLoads());
   }
 
-  Figures plus(Figures other) {
-    return new Figures(
+  ReportStats plus(ReportStats other) {
+    return new ReportStats(
         calls + other.calls,
         hits + other.hits,
         loads + other.loads,
@@ -56,7 +56,7 @@ record Figures(
         avoided + other.avoided,
         avoidable + other.avoidable,
         waits + other.waits,
-        vainWaits + other.vainWaits,
+        wastedWaits + other.wastedWaits,
         waitNanos + other.waitNanos,
         refreshes + other.refreshes,
         confirmingLoads + other.confirmingLoads,
@@ -78,7 +78,7 @@ record Figures(
     all.put("loadsAvoided", avoided);
     all.put("loadsAvoidable", avoidable);
     all.put("waits", waits);
-    all.put("waitsInVain", vainWaits);
+    all.put("waitsInVain", wastedWaits);
     all.put("waitTime", Duration.ofNanos(waitNanos).truncatedTo(ChronoUnit.MILLIS).toString());
     all.put("refreshes", refreshes);
     all.put("confirmingLoads", confirmingLoads);
