@@ -199,7 +199,8 @@ public final class PaddockEndpoint {
     boolean everything = all != null && all;
     if ((key == null ? 0 : 1) + (tag == null ? 0 : 1) + (everything ? 1 : 0) != 1) {
       throw new InvalidEndpointRequestException(
-          "say what to invalidate", "give one of key=..., tag=... and all=true");
+          "missing or conflicting parameters",
+          "specify exactly one of key=..., tag=... and all=true");
     }
     CacheReport known = Reports.of(beans, cache);
     if (known == null) {
@@ -224,12 +225,12 @@ public final class PaddockEndpoint {
       }
     } catch (StoreException e) {
       return new WebEndpointResponse<>(
-          Map.of("error", "the store does not answer: repeat the request"),
+          Map.of("error", "Redis did not confirm the invalidation; try again"),
           WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE);
     } catch (IllegalArgumentException | IllegalStateException | ClassCastException e) {
       // The tag or key is too long, or the cache has no tags or has a custom key format.
       throw new InvalidEndpointRequestException(
-          "it can't be invalidated", String.valueOf(e.getMessage()));
+          "the invalidation was rejected", String.valueOf(e.getMessage()));
     }
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }

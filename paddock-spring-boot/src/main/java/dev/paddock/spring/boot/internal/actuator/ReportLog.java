@@ -78,7 +78,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
       }
     } catch (RuntimeException e) {
       // An exception would end the schedule.
-      log.warn("The report could not be made", e);
+      log.warn("Cannot create the cache report", e);
     }
   }
 
