@@ -5,8 +5,8 @@
 package dev.paddock.internal.adopt;
 
 import dev.paddock.CacheConfiguration;
-import dev.paddock.internal.adopt.KeysInUse.KeyState;
-import dev.paddock.internal.adopt.KeysInUse.KnownExpiry;
+import dev.paddock.internal.adopt.RefreshTable.KeyState;
+import dev.paddock.internal.adopt.RefreshTable.KnownExpiry;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;

@@ -97,7 +97,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
             key,
             blocking,
             holdsValue ? unreadable : null,
-            bypassed ? claimant.onItsOwn() : claimant,
+            bypassed ? claimant.withoutWaiting() : claimant,
             unreadableKeys.observe(storeKey, bypassed, onMiss(key)));
     var unused =
         claim
@@ -175,7 +175,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     if (jitter == 0 || timeToLive == null || timeToLive.isZero() || timeToLive.isNegative()) {
       return timeToLive;
     }
-    double uniform = (double) (KeysInUse.hash(key) >>> 11) * 0x1.0p-53;
+    double uniform = (double) (RefreshTable.hash(key) >>> 11) * 0x1.0p-53;
     long millis = RawValues.ttlMillis(RawValues.payload(new byte[0], timeToLive));
     return Duration.ofMillis(EntryFactory.jittered(millis, jitter, uniform));
   }

@@ -8,8 +8,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.CacheConfiguration;
-import dev.paddock.internal.adopt.KeysInUse.KeyState;
-import dev.paddock.internal.adopt.KeysInUse.KnownExpiry;
+import dev.paddock.internal.adopt.RefreshTable.KeyState;
+import dev.paddock.internal.adopt.RefreshTable.KnownExpiry;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.load.LoadTimes;
 import dev.paddock.spi.Environment;
@@ -39,7 +39,7 @@ final class RefreshSchedule {
   private final double refreshFraction;
   private final long minBackoffNanos;
   private final long maxLoadNanos;
-  private final KeysInUse keys = new KeysInUse();
+  private final RefreshTable keys = new RefreshTable();
   private final LoadTimes loads = new LoadTimes();
 
   /** The TTL that was seen last, which stands in for that of keys not seen before. */
@@ -73,13 +73,13 @@ final class RefreshSchedule {
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost hit only delays a request.
   boolean onHit(KeyState key) {
     long now = env.nanoTime();
-    if (key.hits < KeysInUse.HOT_HITS) {
+    if (key.hits < RefreshTable.HOT_HITS) {
       if (beta > 0 && lastTtlNanos > 0 && now - key.sinceNanos > lastTtlNanos) {
         forget(key);
       }
       key.hits++;
     }
-    boolean hot = key.hits >= KeysInUse.HOT_HITS;
+    boolean hot = key.hits >= RefreshTable.HOT_HITS;
     return now - key.checkNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
   }
 

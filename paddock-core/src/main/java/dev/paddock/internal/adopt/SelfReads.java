@@ -7,8 +7,8 @@ package dev.paddock.internal.adopt;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import dev.paddock.internal.adopt.KeysInUse.KeyState;
-import dev.paddock.internal.adopt.KeysInUse.KnownExpiry;
+import dev.paddock.internal.adopt.RefreshTable.KeyState;
+import dev.paddock.internal.adopt.RefreshTable.KnownExpiry;
 import dev.paddock.internal.load.LoadTimes;
 
 /**

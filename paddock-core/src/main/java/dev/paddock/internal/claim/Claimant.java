@@ -47,7 +47,7 @@ public record Claimant(
   }
 
   /** Returns a copy that waits for no other load, and has its full wait time for a permit. */
-  public Claimant onItsOwn() {
+  public Claimant withoutWaiting() {
     return new Claimant(
         method, arguments, holdsConnection, 0, true, holdsLock, mayWrite, holdsPuts, observer);
   }

@@ -132,7 +132,7 @@ public final class ClaimLoop<V> {
       evicted = key.fenceIfEvicted();
     }
     alone |= evicted || claimant.alone() || wastedWaits >= MAX_WASTED_WAITS;
-    return alone || unshared ? claimant.onItsOwn() : claimant;
+    return alone || unshared ? claimant.withoutWaiting() : claimant;
   }
 
   private Claim claim(Reach reach, boolean blocking, Claimant claimant) {

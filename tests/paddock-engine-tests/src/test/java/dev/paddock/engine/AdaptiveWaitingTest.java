@@ -422,7 +422,7 @@ final class AdaptiveWaitingTest {
     start(node(), ofMillis(900), PLAIN);
     fleet.source.onLoad = LoadContext::skipCaching;
 
-    Answer alone = get(node, "k", "alone", PLAIN.onItsOwn());
+    Answer alone = get(node, "k", "alone", PLAIN.withoutWaiting());
     fleet.advance(ofMillis(250));
     Answer next = get(node, "k", "next", PLAIN);
     fleet.advance(ofMillis(300));

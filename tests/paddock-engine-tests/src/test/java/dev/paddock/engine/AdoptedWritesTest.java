@@ -659,7 +659,7 @@ final class AdoptedWritesTest {
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Grant own = a.grant(K);
     Grant beside =
-        b.granted(b.coordinator.claim(bytes(K), true, null, Claimant.UNKNOWN.onItsOwn()));
+        b.granted(b.coordinator.claim(bytes(K), true, null, Claimant.UNKNOWN.withoutWaiting()));
 
     if (holder.equals("puts")) {
       a.writes.put(put(K, "put", own), () -> completedFuture(fleet.redis.command("SET", K, "put")));

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A fixed-size table with the refresh state of this process's most frequently read keys. It holds
  * hashes, never keys. Races and collisions only cost or delay a request to the store.
  */
-final class KeysInUse {
+final class RefreshTable {
   static final int HOT_HITS = 8;
 
   private static final int SLOTS = 16_384;
