@@ -59,7 +59,7 @@ public final class Opening<S> {
    *
    * @param outageText sentences for that warning, which say how calls behave without the store
    */
-  public void nowOrLater(String outageText) {
+  public void openOrRetry(String outageText) {
     try {
       now();
     } catch (StoreException e) {
@@ -242,7 +242,7 @@ public final class Opening<S> {
   }
 
   /** Returns the exception for a call that arrives before the store is open. */
-  public StoreException notThere() {
+  public StoreException notOpenException() {
     RuntimeException last = requireNonNull(failure);
     return new StoreException(
         "the store has not been reached yet: " + last.getMessage(), last, false);

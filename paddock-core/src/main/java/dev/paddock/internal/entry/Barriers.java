@@ -64,7 +64,7 @@ public final class Barriers {
   /** The label of the barrier for all values. */
   public static final String ALL = "a";
 
-  static final int KNOWN_MAX = 100_000;
+  static final int MAX_CACHED_TAGS = 100_000;
   private static final String TAG = "t";
 
   /**
@@ -93,7 +93,7 @@ public final class Barriers {
    */
   private record State(long millis, long asOfNanos, long sinceNanos) {}
 
-  private static final class Known {
+  private static final class CachedBarrier {
     final AtomicReference<@Nullable State> state = new AtomicReference<>();
     volatile long lastRaise;
 
@@ -101,7 +101,7 @@ public final class Barriers {
     volatile boolean stored;
   }
 
-  private static final class Round {
+  private static final class ReadBatch {
     final Set<String> labels = new LinkedHashSet<>();
     final List<Consumer<@Nullable StoreException>> waiting = new ArrayList<>();
   }
@@ -117,14 +117,14 @@ public final class Barriers {
   private final long lagNanos;
   private final long skewMillis;
   private final long retentionMillis;
-  private final Cache<String, Known> known =
-      Caffeine.newBuilder().maximumSize(KNOWN_MAX).executor(Runnable::run).build();
-  private final Known all = new Known();
+  private final Cache<String, CachedBarrier> byLabel =
+      Caffeine.newBuilder().maximumSize(MAX_CACHED_TAGS).executor(Runnable::run).build();
+  private final CachedBarrier cacheBarrier = new CachedBarrier();
   private volatile long missedNanos;
 
   private final ShortLock lock = new ShortLock();
-  private boolean busy; // guarded by lock
-  private Round next = new Round(); // guarded by lock
+  private boolean readInFlight; // guarded by lock
+  private ReadBatch next = new ReadBatch(); // guarded by lock
 
   /**
    * Creates an empty cache of barriers.
@@ -186,7 +186,7 @@ public final class Barriers {
   /** Invalidates a tag or the cache, and reports the new timestamp. */
   public void raise(String label, StoreCallback<Long> then) {
     BarrierRequest request = request(label);
-    knownOf(label).lastRaise = raises.incrementAndGet();
+    barrierFor(label).lastRaise = raises.incrementAndGet();
     if (label.equals(ALL) || !commands.isSupported()) {
       sendRaise(request, then);
       return;
@@ -212,7 +212,7 @@ public final class Barriers {
         (@Nullable Long millis, @Nullable StoreException error) -> {
           versions.forget(request.label());
           if (millis != null) {
-            tell(request.label(), millis, sentNanos);
+            update(request.label(), millis, sentNanos);
           }
           then.accept(millis, error);
         });
@@ -224,11 +224,11 @@ public final class Barriers {
   }
 
   boolean raisedSince(String label, long count) {
-    return knownOf(label).lastRaise > count;
+    return barrierFor(label).lastRaise > count;
   }
 
   boolean hasTimestamp(String label) {
-    return knownOf(label).stored;
+    return barrierFor(label).stored;
   }
 
   /** Returns the time between a marker's last invalidation and this read of it. */
@@ -239,22 +239,22 @@ public final class Barriers {
   /** Records a marker from the primary. It does not postpone the next periodic read. */
   void observe(String label, Marker marker, long sentNanos) {
     versions.observe(label, marker.version(), marker.logLength(), sentNanos);
-    tell(label, marker.barrierMillis(), sentNanos - NEVER_NANOS);
+    update(label, marker.barrierMillis(), sentNanos - NEVER_NANOS);
   }
 
-  private Known knownOf(String label) {
-    return label.equals(ALL) ? all : known.get(label, unused -> new Known());
+  private CachedBarrier barrierFor(String label) {
+    return label.equals(ALL) ? cacheBarrier : byLabel.get(label, unused -> new CachedBarrier());
   }
 
   /**
    * Checks an entry against the cached barriers. Returns {@code UNKNOWN} if they are too old for a
    * call that began at {@code callNanos}.
    */
-  public Verdict judge(StoredEntry entry, long callNanos) {
-    return judge(entry.tags(), entry.loadStartMillis(), callNanos);
+  public Verdict check(StoredEntry entry, long callNanos) {
+    return check(entry.tags(), entry.loadStartMillis(), callNanos);
   }
 
-  private Verdict judge(List<String> tags, long loadStartMillis, long callNanos) {
+  private Verdict check(List<String> tags, long loadStartMillis, long callNanos) {
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
       return Verdict.OUTDATED;
     }
@@ -264,7 +264,7 @@ public final class Barriers {
     boolean unknown = false;
     boolean aging = false;
     for (int i = -1; i < tags.size(); i++) {
-      State state = (i < 0 ? all : knownOf(labelOf(tags.get(i)))).state.get();
+      State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
       if (state != null && loadStartMillis <= state.millis) {
         return Verdict.OUTDATED;
       }
@@ -288,18 +288,18 @@ public final class Barriers {
   private void refresh(List<String> tags) {
     lock.lock();
     try {
-      if (busy) {
+      if (readInFlight) {
         return;
       }
     } finally {
       lock.unlock();
     }
-    learn(tags, unused -> {});
+    fetch(tags, unused -> {});
   }
 
   /** Returns whether callers that came while a value was loaded may share it. */
   public boolean mayShare(List<String> tags, long loadStartMillis) {
-    return lagNanos > 0 && judge(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
+    return lagNanos > 0 && check(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
   }
 
   /** Returns whether the cached barriers outdate an entry, however long ago they were read. */
@@ -308,7 +308,7 @@ public final class Barriers {
       return true;
     }
     for (int i = -1; i < entry.tags().size(); i++) {
-      State state = (i < 0 ? all : knownOf(labelOf(entry.tags().get(i)))).state.get();
+      State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(entry.tags().get(i)))).state.get();
       if (state != null && entry.loadStartMillis() <= state.millis) {
         return true;
       }
@@ -326,7 +326,7 @@ public final class Barriers {
   public long startOf(List<String> tags, long earliestMillis, long nanos) {
     long start = earliestMillis;
     for (int i = -1; i < tags.size(); i++) {
-      State state = (i < 0 ? all : knownOf(labelOf(tags.get(i)))).state.get();
+      State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
       if (state != null && state.sinceNanos - nanos <= 0) {
         start = Math.max(start, state.millis + 1);
       }
@@ -335,17 +335,17 @@ public final class Barriers {
   }
 
   /** Reads the barriers of the tags and the cache. The callback gets the failure, or null. */
-  public void learn(List<String> tags, Consumer<@Nullable StoreException> then) {
-    Round now = null;
+  public void fetch(List<String> tags, Consumer<@Nullable StoreException> then) {
+    ReadBatch now = null;
     lock.lock();
     try {
       next.labels.add(ALL);
       tags.forEach(tag -> next.labels.add(labelOf(tag)));
       next.waiting.add(then);
-      if (!busy) {
-        busy = true;
+      if (!readInFlight) {
+        readInFlight = true;
         now = next;
-        next = new Round();
+        next = new ReadBatch();
       }
     } finally {
       lock.unlock();
@@ -355,8 +355,8 @@ public final class Barriers {
     }
   }
 
-  private void send(Round round) {
-    List<String> labels = List.copyOf(round.labels);
+  private void send(ReadBatch batch) {
+    List<String> labels = List.copyOf(batch.labels);
     List<StoreKey> keys = labels.stream().map(this::keyOf).toList();
     long sentNanos = env.nanoTime();
     AtomicInteger left = new AtomicInteger(keys.size());
@@ -375,25 +375,26 @@ public final class Barriers {
             if (reply instanceof ReadReply.Found found) {
               StoredEntry marker = found.entry();
               versions.observe(label, MarkerStore.versionOf(marker), marker.seq(), sentNanos);
-              tell(label, marker.loadStartMillis(), sentNanos);
+              update(label, marker.loadStartMillis(), sentNanos);
             } else if (reply instanceof ReadReply.Missing) {
               versions.observe(label, MarkerStore.NO_VERSION, 0, sentNanos);
-              tell(label, 0, sentNanos);
+              update(label, 0, sentNanos);
             } else if (reply instanceof ReadReply.Unreadable unreadable) {
-              mend(label, key, unreadable.reason(), failure, () -> done(round, left, failure));
+              repairMarker(
+                  label, key, unreadable.reason(), failure, () -> onReply(batch, left, failure));
               return;
             } else {
               failure.compareAndSet(
                   null, error != null ? error : new StoreException("no barrier", null, false));
             }
-            done(round, left, failure);
+            onReply(batch, left, failure);
           },
           null);
     }
   }
 
   /** Raises an unreadable marker, because the foreign data may have replaced an invalidation. */
-  private void mend(
+  private void repairMarker(
       String label,
       StoreKey key,
       String reason,
@@ -413,19 +414,19 @@ public final class Barriers {
         });
   }
 
-  private void done(
-      Round round, AtomicInteger left, AtomicReference<@Nullable StoreException> failure) {
+  private void onReply(
+      ReadBatch batch, AtomicInteger left, AtomicReference<@Nullable StoreException> failure) {
     if (left.decrementAndGet() > 0) {
       return;
     }
-    Round following = null;
+    ReadBatch following = null;
     lock.lock();
     try {
       if (next.waiting.isEmpty()) {
-        busy = false;
+        readInFlight = false;
       } else {
         following = next;
-        next = new Round();
+        next = new ReadBatch();
       }
     } finally {
       lock.unlock();
@@ -434,13 +435,13 @@ public final class Barriers {
     if (following != null) {
       send(following);
     }
-    round.waiting.forEach(waiting -> waiting.accept(failure.get()));
+    batch.waiting.forEach(waiting -> waiting.accept(failure.get()));
   }
 
   /** Updates a cached barrier from the reply to a command that was sent at {@code asOfNanos}. */
-  private void tell(String label, long millis, long asOfNanos) {
+  private void update(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
-    Known by = knownOf(label);
+    CachedBarrier by = barrierFor(label);
     by.stored = millis > 0;
     by.state.updateAndGet(
         before -> {
@@ -457,7 +458,7 @@ public final class Barriers {
 
   /** Applies an invalidation notification. Tags that this process has not cached are ignored. */
   public void raised(String label, long millis) {
-    Known by = label.equals(ALL) ? all : known.getIfPresent(label);
+    CachedBarrier by = label.equals(ALL) ? cacheBarrier : byLabel.getIfPresent(label);
     if (by == null) {
       return;
     }

@@ -37,7 +37,7 @@ final class BatchedChangeLog {
   private static final int MAX_OWN_CHANGES = 4_096;
 
   /** The server's clock and ours may drift apart by one part in this many. */
-  private static final int DRIFT = 100;
+  private static final int DRIFT_DIVISOR = 100;
 
   /**
    * A queued request. Its reply is the earliest local time that is certainly after the subject's
@@ -46,10 +46,10 @@ final class BatchedChangeLog {
   private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
   /** A reading of the server's clock, and the local time at which it arrived. */
-  private record Sample(long micros, long heardNanos) {
+  private record Sample(long micros, long receivedNanos) {
     long latestNanosAt(long serverMicros) {
       long nanos = (serverMicros - micros) * 1_000;
-      return heardNanos + nanos + Math.abs(nanos) / DRIFT;
+      return receivedNanos + nanos + Math.abs(nanos) / DRIFT_DIVISOR;
     }
   }
 
@@ -168,7 +168,7 @@ final class BatchedChangeLog {
                 fail(batch, new Refused());
               } else if (error == null) {
                 reportedGaps = gap;
-                answer(batch, times, sentNanos);
+                complete(batch, times, sentNanos);
               } else {
                 // Fail the queued requests too, so that they do not wait for a second timeout.
                 fail(take(Integer.MAX_VALUE), error);
@@ -182,14 +182,14 @@ final class BatchedChangeLog {
     calls.forEach(call -> call.reply.completeExceptionally(error));
   }
 
-  private void answer(List<Call> batch, List<Long> times, long sentNanos) {
+  private void complete(List<Call> batch, List<Long> times, long sentNanos) {
     replies.incrementAndGet();
     Sample sample = new Sample(times.get(0), env.nanoTime());
-    Sample best = heard(sample, sentNanos);
+    Sample best = bestSample(sample, sentNanos);
     // A query that creates the log changes every subject.
     if (times.lastIndexOf(sample.micros) > 0
         || batch.stream().anyMatch(call -> call.request.records())) {
-      ownChanges.putIfAbsent(sample.micros, sample.heardNanos);
+      ownChanges.putIfAbsent(sample.micros, sample.receivedNanos);
       if (ownChanges.size() > MAX_OWN_CHANGES) {
         ownChanges.pollFirstEntry();
       }
@@ -204,7 +204,7 @@ final class BatchedChangeLog {
    * Returns the best clock sample. That is the fastest reply so far, unless the new one shows that
    * the server's clock has jumped.
    */
-  private Sample heard(Sample sample, long sentNanos) {
+  private Sample bestSample(Sample sample, long sentNanos) {
     Sample known = clock;
     if (known != null) {
       long nanos = known.latestNanosAt(sample.micros);
@@ -212,7 +212,7 @@ final class BatchedChangeLog {
       if (nanos + 1_000 - sentNanos < 0) {
         // After a step back, the log gives a new change the time of the one before it.
         ownChanges.clear();
-      } else if (nanos - sample.heardNanos < 0) {
+      } else if (nanos - sample.receivedNanos < 0) {
         return known;
       }
     }

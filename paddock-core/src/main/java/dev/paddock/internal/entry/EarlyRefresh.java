@@ -22,11 +22,11 @@ public final class EarlyRefresh {
   private static final double MIN_DELTA_MILLIS = 1;
 
   /** The maximum load time for XFetch, as a fraction of the TTL. */
-  private static final double MAX_DELTA_PART = 0.1;
+  private static final double MAX_DELTA_FRACTION = 0.1;
 
-  private static final int JUDGED_REFRESHES = 16;
-  private static final double EARLIEST_PART = 0.5;
-  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final int SAMPLE_SIZE = 16;
+  private static final double MAX_FRACTION_LEFT = 0.5;
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
   private final Events<CacheEvent> events;
@@ -36,7 +36,7 @@ public final class EarlyRefresh {
 
   private final ShortLock lock = new ShortLock();
   private int refreshes;
-  private double partsLeft;
+  private double fractionsLeft;
   private boolean warned;
   private long warnedNanos;
 
@@ -59,14 +59,14 @@ public final class EarlyRefresh {
    */
   public boolean isDue(StoredEntry entry, long nowMillis, double random) {
     long left = entry.softExpiryMillis() - nowMillis;
-    long span = span(entry);
+    long span = ttlMillis(entry);
     if (beta > 0) {
       return isDue(left, span, entry.loadMillis(), beta, random);
     }
     return part < 1 && left <= (double) span * (1 - part);
   }
 
-  private static long span(StoredEntry entry) {
+  private static long ttlMillis(StoredEntry entry) {
     return Math.max(1, entry.softExpiryMillis() - entry.loadStartMillis() - entry.loadMillis());
   }
 
@@ -82,7 +82,7 @@ public final class EarlyRefresh {
    */
   public static boolean isDue(
       long leftMillis, long spanMillis, long loadMillis, double beta, double random) {
-    double cap = (double) spanMillis * MAX_DELTA_PART;
+    double cap = (double) spanMillis * MAX_DELTA_FRACTION;
     double delta = Math.max(MIN_DELTA_MILLIS, Math.min((double) loadMillis, cap));
     return -delta * beta * Math.log(1 - random) >= leftMillis;
   }
@@ -92,20 +92,20 @@ public final class EarlyRefresh {
     if (beta <= 0 || !events.on()) {
       return;
     }
-    long span = span(entry);
+    long span = ttlMillis(entry);
     double mean;
     lock.lock();
     try {
-      partsLeft += Math.max(0, entry.softExpiryMillis() - nowMillis) / (double) span;
+      fractionsLeft += Math.max(0, entry.softExpiryMillis() - nowMillis) / (double) span;
       refreshes++;
-      if (refreshes < JUDGED_REFRESHES) {
+      if (refreshes < SAMPLE_SIZE) {
         return;
       }
-      mean = partsLeft / refreshes;
+      mean = fractionsLeft / refreshes;
       refreshes = 0;
-      partsLeft = 0;
+      fractionsLeft = 0;
       long now = env.nanoTime();
-      if (mean <= EARLIEST_PART || (warned && now - warnedNanos < QUIET_NANOS)) {
+      if (mean <= MAX_FRACTION_LEFT || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }
       warned = true;

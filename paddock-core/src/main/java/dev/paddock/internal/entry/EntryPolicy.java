@@ -83,8 +83,8 @@ public final class EntryPolicy<V> {
     if (checked) {
       return barriers.isOutdated(entry) ? Barriers.Verdict.OUTDATED : Barriers.Verdict.GOOD;
     }
-    Barriers.Verdict verdict = barriers.judge(entry, sinceNanos);
-    return verdict == Barriers.Verdict.GOOD ? barriers.versions.judge(entry) : verdict;
+    Barriers.Verdict verdict = barriers.check(entry, sinceNanos);
+    return verdict == Barriers.Verdict.GOOD ? barriers.versions.check(entry) : verdict;
   }
 
   /** Reads the markers of an entry whose verdict is unknown, and reports a definite one. */
@@ -103,11 +103,11 @@ public final class EntryPolicy<V> {
   private void readMarkers(
       StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
     Barriers known = requireNonNull(barriers);
-    if (known.commands.isSupported() && known.judge(entry, sinceNanos) == Barriers.Verdict.GOOD) {
+    if (known.commands.isSupported() && known.check(entry, sinceNanos) == Barriers.Verdict.GOOD) {
       known.versions.confirm(entry, then);
       return;
     }
-    known.learn(
+    known.fetch(
         entry.tags(),
         error -> {
           if (error != null) {
@@ -152,7 +152,7 @@ public final class EntryPolicy<V> {
   public @Nullable V decodeStale(StoreKey key, long sinceNanos, StoredEntry entry) {
     if (entry.negative()
         || !isGood(key, entry, sinceNanos, true)
-        || (barriers != null && barriers.versions.judge(entry) != Barriers.Verdict.GOOD)) {
+        || (barriers != null && barriers.versions.check(entry) != Barriers.Verdict.GOOD)) {
       return null;
     }
     try {

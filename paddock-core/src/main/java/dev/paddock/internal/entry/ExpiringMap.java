@@ -15,24 +15,24 @@ import org.jspecify.annotations.Nullable;
 final class ExpiringMap<T> {
   private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Held<T>(T value, int weight, long untilNanos) {}
+  private record Entry<T>(T value, int weight, long untilNanos) {}
 
   private final EngineContext engine;
-  private final LruMap<StoreKey, Held<T>> entries;
+  private final LruMap<StoreKey, Entry<T>> entries;
   private final AtomicBoolean sweeping = new AtomicBoolean();
 
   ExpiringMap(EngineContext engine, long maxWeight) {
     this.engine = engine;
-    this.entries = new LruMap<>(maxWeight, Held::weight);
+    this.entries = new LruMap<>(maxWeight, Entry::weight);
   }
 
   @Nullable T get(StoreKey key) {
-    Held<T> held = entries.get(key);
-    return held == null || isExpired(held) ? null : held.value;
+    Entry<T> entry = entries.get(key);
+    return entry == null || isExpired(entry) ? null : entry.value;
   }
 
   void put(StoreKey key, T value, int weight, long nanos) {
-    entries.put(key, new Held<>(value, weight, engine.env().nanoTime() + nanos));
+    entries.put(key, new Entry<>(value, weight, engine.env().nanoTime() + nanos));
     scheduleSweep();
   }
 
@@ -44,8 +44,8 @@ final class ExpiringMap<T> {
     entries.clear();
   }
 
-  private boolean isExpired(Held<T> held) {
-    return held.untilNanos - engine.env().nanoTime() <= 0;
+  private boolean isExpired(Entry<T> entry) {
+    return entry.untilNanos - engine.env().nanoTime() <= 0;
   }
 
   private void scheduleSweep() {

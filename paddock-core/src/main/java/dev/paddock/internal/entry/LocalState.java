@@ -36,7 +36,7 @@ public final class LocalState<K, V> implements ChangeListener {
   private final CacheConfiguration<K, V> config;
   private final byte[] space;
   private final @Nullable NearCache<K, V> near;
-  private final @Nullable SpaceWatch watch;
+  private final @Nullable ChangeSubscription watch;
   private final ExpiringMap<LoadedValue<V>> outageValues;
   private final ExpiringMap<Failure> failures;
 
@@ -71,7 +71,7 @@ public final class LocalState<K, V> implements ChangeListener {
     this.watch =
         near == null && barriers == null
             ? null
-            : new SpaceWatch(engine, events, space, near, barriers);
+            : new ChangeSubscription(engine, events, space, near, barriers);
     this.outageValues = new ExpiringMap<>(engine, MAX_OUTAGE_BYTES);
     this.failures = new ExpiringMap<>(engine, MAX_FAILURES);
   }

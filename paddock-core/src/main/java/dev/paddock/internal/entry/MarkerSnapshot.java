@@ -54,12 +54,12 @@ public final class MarkerSnapshot {
           failed = !valid;
           then.accept(
               valid
-                  ? versioned(entry, startOf(entry.tags(), entry.loadStartMillis()))
+                  ? withVersions(entry, startOf(entry.tags(), entry.loadStartMillis()))
                   : entry.withLoadStart(0));
         };
     long neededMillis = ttlMillis + MARGIN_MILLIS;
     List<String> labels = Barriers.labelsOf(entry.tags());
-    labels.removeIf(label -> lasts(label, neededMillis));
+    labels.removeIf(label -> livesAtLeast(label, neededMillis));
     barriers.commands.keep(
         labels,
         Math.max(keepMillis, neededMillis),
@@ -73,7 +73,7 @@ public final class MarkerSnapshot {
         });
   }
 
-  private boolean lasts(String label, long millis) {
+  private boolean livesAtLeast(String label, long millis) {
     Reply reply = before.get(label);
     return reply != null
         && reply.marker().ttlMillis() - (env.nanoTime() - reply.sentNanos()) / 1_000_000 >= millis;
@@ -133,7 +133,7 @@ public final class MarkerSnapshot {
       }
       start = Math.max(start, marker.barrierMillis() + 1);
     }
-    return versioned(entry, start);
+    return withVersions(entry, start);
   }
 
   /**
@@ -152,7 +152,7 @@ public final class MarkerSnapshot {
     return start;
   }
 
-  private StoredEntry versioned(StoredEntry entry, long startMillis) {
+  private StoredEntry withVersions(StoredEntry entry, long startMillis) {
     List<Long> versions = new ArrayList<>();
     for (String label : Barriers.labelsOf(entry.tags())) {
       versions.add(marker(label).version());

@@ -42,7 +42,7 @@ final class MarkerVersions {
   private final Barriers barriers;
   private final AtomicReference<@Nullable Seen> all = new AtomicReference<>();
   private final Cache<String, Seen> tags =
-      Caffeine.newBuilder().maximumSize(Barriers.KNOWN_MAX).executor(Runnable::run).build();
+      Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
 
   /** The whole log; read only for tagged values that were stored without versions. */
   private volatile @Nullable TagLog wholeLog;
@@ -81,10 +81,10 @@ final class MarkerVersions {
   }
 
   /** Checks an entry against the cached versions, without a round trip. */
-  Verdict judge(StoredEntry entry) {
+  Verdict check(StoredEntry entry) {
     List<Long> versions = entry.markerVersions();
     if (versions.isEmpty()) {
-      return judgeUnversioned(entry);
+      return checkUnversioned(entry);
     }
     for (int i = 0; i < versions.size(); i++) {
       String label = i == 0 ? Barriers.ALL : Barriers.labelOf(entry.tags().get(i - 1));
@@ -99,7 +99,7 @@ final class MarkerVersions {
    * Checks an entry that has no marker versions. A tag's marker counts as lost if the tag is in the
    * log but has no timestamp.
    */
-  private Verdict judgeUnversioned(StoredEntry entry) {
+  private Verdict checkUnversioned(StoredEntry entry) {
     Seen cache = of(Barriers.ALL);
     if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {
       return Verdict.GOOD;
@@ -107,10 +107,10 @@ final class MarkerVersions {
     TagLog log = wholeLog;
     return log == null || log.version() != cache.version || log.length() < cache.logLength
         ? Verdict.UNKNOWN
-        : judgeByLog(entry, log);
+        : checkAgainstLog(entry, log);
   }
 
-  private Verdict judgeByLog(StoredEntry entry, TagLog log) {
+  private Verdict checkAgainstLog(StoredEntry entry, TagLog log) {
     for (String tag : entry.tags()) {
       String label = Barriers.labelOf(tag);
       if (!barriers.hasTimestamp(label) && log.mayContain(label)) {
@@ -122,7 +122,7 @@ final class MarkerVersions {
 
   /** Checks an entry, with the primary if necessary. The verdict is never unknown. */
   void confirm(StoredEntry entry, StoreCallback<Verdict> then) {
-    Verdict verdict = judge(entry);
+    Verdict verdict = check(entry);
     if (verdict != Verdict.UNKNOWN) {
       then.accept(verdict, null);
     } else if (!barriers.commands.isSupported()) {
@@ -136,7 +136,7 @@ final class MarkerVersions {
               wholeLog = log;
               observe(Barriers.ALL, log.version(), log.length(), sentNanos);
             }
-            then.accept(log == null ? null : judgeByLog(entry, log), error);
+            then.accept(log == null ? null : checkAgainstLog(entry, log), error);
           });
     } else {
       barriers.commands.read(

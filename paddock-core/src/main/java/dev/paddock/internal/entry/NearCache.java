@@ -33,13 +33,13 @@ public final class NearCache<K, V> {
 
   private final Environment env;
   private final long ttlNanos;
-  private final Cache<K, Near<V>> values;
+  private final Cache<K, Entry<V>> values;
   private final @Nullable NearWeigher<? super K, ? super V> weigher;
   private final AtomicIntegerArray keyStripes = new AtomicIntegerArray(STRIPES);
   private final AtomicIntegerArray tagStripes = new AtomicIntegerArray(STRIPES);
   private final AtomicInteger generation = new AtomicInteger();
 
-  private static final class Near<V> {
+  private static final class Entry<V> {
     final Lookup<V> answer;
     final StoreKey key;
     final int stripe;
@@ -47,7 +47,7 @@ public final class NearCache<K, V> {
     final long stamp;
     final int @Nullable [] tags;
 
-    Near(Lookup<V> answer, StoreKey key, long untilNanos, long stamp, int @Nullable [] tagStamps) {
+    Entry(Lookup<V> answer, StoreKey key, long untilNanos, long stamp, int @Nullable [] tagStamps) {
       this.answer = answer;
       this.key = key;
       this.stripe = stripe(key.hashCode());
@@ -77,11 +77,11 @@ public final class NearCache<K, V> {
             ? builder.maximumSize(maximum).build()
             : builder
                 .maximumWeight(maximum)
-                .weigher((K key, Near<V> near) -> Math.max(0, weigh(key, near)))
+                .weigher((K key, Entry<V> near) -> Math.max(0, weigh(key, near)))
                 .build();
   }
 
-  private int weigh(K key, Near<V> near) {
+  private int weigh(K key, Entry<V> near) {
     NearWeigher<? super K, ? super V> by = weigher;
     return by == null ? 1 : by.weigh(key, near.answer.value());
   }
@@ -90,7 +90,7 @@ public final class NearCache<K, V> {
   public @Nullable Lookup<V> get(K key) {
     // Reading the clock is most of a hit's cost, and is cheaper before the lookups than after.
     long now = env.nanoTime();
-    Near<V> near = values.getIfPresent(key);
+    Entry<V> near = values.getIfPresent(key);
     if (near == null) {
       return null;
     }
@@ -103,11 +103,11 @@ public final class NearCache<K, V> {
 
   /** Returns the store key of a cached entry, or null if the entry has been removed. */
   public @Nullable StoreKey storeKey(K key) {
-    Near<V> near = values.getIfPresent(key);
+    Entry<V> near = values.getIfPresent(key);
     return near == null ? null : near.key;
   }
 
-  private boolean isValid(Near<V> near, long now) {
+  private boolean isValid(Entry<V> near, long now) {
     if (near.stamp != stamp(near.stripe)) {
       return false;
     }
@@ -149,26 +149,26 @@ public final class NearCache<K, V> {
   /**
    * Caches a result, for no longer than it is fresh.
    *
-   * @param askedNanos when the read began; the near TTL counts from then, because the result may be
-   *     that old
+   * @param readStartNanos when the read began; the near TTL counts from then, because the result
+   *     may be that old
    */
   public void put(
       K key,
       StoreKey storeKey,
       Lookup<V> answer,
       long freshMillis,
-      long askedNanos,
+      long readStartNanos,
       long stamp,
       int @Nullable [] tagStamps) {
     // Arrays are compared by identity, so an array key would never be found again.
     if (freshMillis <= 0 || stamp != stamp(storeKey) || key.getClass().isArray()) {
       return;
     }
-    long left = ttlNanos - (env.nanoTime() - askedNanos);
+    long left = ttlNanos - (env.nanoTime() - readStartNanos);
     long nanos = freshMillis > left / 1_000_000L ? left : freshMillis * 1_000_000L;
     if (nanos > 0) {
       try {
-        values.put(key, new Near<>(answer, storeKey, env.nanoTime() + nanos, stamp, tagStamps));
+        values.put(key, new Entry<>(answer, storeKey, env.nanoTime() + nanos, stamp, tagStamps));
       } catch (RuntimeException e) {
         // An exception from the user's weigher or key must not fail the read.
         return;

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** Bypasses the change log while Redis refuses it, or while only the log's shard is down. */
 public final class WatchedChangeLog implements ChangeLog {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long REPLY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long LAST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** The commands of the log's client. Their stages always complete. */
   public interface Store {
@@ -46,7 +46,7 @@ public final class WatchedChangeLog implements ChangeLog {
   private final Predicate<Throwable> isRefusal;
   private final BatchedChangeLog log;
   private final AtomicBoolean bypassed = new AtomicBoolean();
-  private final AtomicBoolean askingAgain = new AtomicBoolean();
+  private final AtomicBoolean probeScheduled = new AtomicBoolean();
 
   public WatchedChangeLog(Environment env, Store store, Predicate<Throwable> isRefusal) {
     this.env = env;
@@ -91,7 +91,7 @@ public final class WatchedChangeLog implements ChangeLog {
     Throwable cause = Completions.unwrap(failure);
     if (!(cause instanceof BatchedChangeLog.Refused) && !isRefusal.test(cause)) {
       if (log.replies() == 0) {
-        askAgainSoon();
+        scheduleProbe();
       }
       return CompletableFuture.failedFuture(cause);
     }
@@ -116,7 +116,7 @@ public final class WatchedChangeLog implements ChangeLog {
     void await(CompletableFuture<Boolean> reply, boolean shardAnswered) {
       long replies = log.replies();
       CompletableFuture<Boolean> overdue = new CompletableFuture<>();
-      Environment.Timer timer = schedule(() -> overdue.complete(true), PATIENCE_NANOS);
+      Environment.Timer timer = schedule(() -> overdue.complete(true), REPLY_TIMEOUT_NANOS);
       var unused =
           reply.whenComplete(
               (answer, failure) -> {
@@ -159,11 +159,11 @@ public final class WatchedChangeLog implements ChangeLog {
    * Retries a log that has never answered, to find out whether Redis refuses it. Until that is
    * known, no load can be stored.
    */
-  private void askAgainSoon() {
-    if (!store.isClosed() && askingAgain.compareAndSet(false, true)) {
+  private void scheduleProbe() {
+    if (!store.isClosed() && probeScheduled.compareAndSet(false, true)) {
       schedule(
           () -> {
-            askingAgain.set(false);
+            probeScheduled.set(false);
             var unused = isUnchanged(List.of(new byte[0]), 0, NOBODY, null);
           },
           FIRST_RETRY_NANOS);
@@ -179,7 +179,7 @@ public final class WatchedChangeLog implements ChangeLog {
               + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
               + reason);
       log.noteGap();
-      untilAnswered(FIRST_RETRY_NANOS, this::resume);
+      retryUntilAnswered(FIRST_RETRY_NANOS, this::resume);
     }
   }
 
@@ -187,11 +187,11 @@ public final class WatchedChangeLog implements ChangeLog {
   private void resume() {
     bypassed.set(false);
     log.noteGap();
-    untilAnswered(FIRST_RETRY_NANOS, () -> {});
+    retryUntilAnswered(FIRST_RETRY_NANOS, () -> {});
     LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + KEY + " again.");
   }
 
-  private void untilAnswered(long pauseNanos, Runnable then) {
+  private void retryUntilAnswered(long pauseNanos, Runnable then) {
     var unused =
         log.isUnchanged(List.of(new byte[0]), 0, NOBODY)
             .whenComplete(
@@ -199,8 +199,8 @@ public final class WatchedChangeLog implements ChangeLog {
                   if (failure == null) {
                     then.run();
                   } else if (!store.isClosed()) {
-                    long next = Math.min(2 * pauseNanos, LAST_RETRY_NANOS);
-                    schedule(() -> untilAnswered(next, then), pauseNanos);
+                    long next = Math.min(2 * pauseNanos, MAX_RETRY_NANOS);
+                    schedule(() -> retryUntilAnswered(next, then), pauseNanos);
                   }
                 });
   }

@@ -46,7 +46,7 @@ public final class LeaseConnection {
             },
             late -> late.store().close());
     if (startWithoutStore) {
-      opening.nowOrLater("No lease is granted until then.");
+      opening.openOrRetry("No lease is granted until then.");
     } else {
       opening.now();
     }
@@ -75,7 +75,7 @@ public final class LeaseConnection {
     if (opening.isClosed()) {
       return new PaddockClosedException(prefix + "closed before the store was reached");
     }
-    StoreException why = opening.notThere();
+    StoreException why = opening.notOpenException();
     return new StoreException(prefix + why.getMessage(), why.getCause(), false);
   }
 

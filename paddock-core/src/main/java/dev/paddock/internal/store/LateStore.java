@@ -67,7 +67,7 @@ public final class LateStore implements FillStore {
       opening.onDemand(meanwhile);
       background.setOpener(opening::demand);
     } else {
-      opening.nowOrLater(meanwhile);
+      opening.openOrRetry(meanwhile);
     }
     FillStore store = opening.opened();
     return store == null ? new LateStore(opening, env, false) : store;
@@ -99,7 +99,7 @@ public final class LateStore implements FillStore {
     }
     FillStore store = opened();
     return store == null
-        ? CompletableFuture.failedFuture(opening.notThere())
+        ? CompletableFuture.failedFuture(opening.notOpenException())
         : operation.apply(store);
   }
 

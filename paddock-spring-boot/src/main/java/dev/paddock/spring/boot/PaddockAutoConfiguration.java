@@ -156,7 +156,7 @@ public final class PaddockAutoConfiguration {
     ListenerBeans<PaddockListener> listeners = new ListenerBeans<>(beans, PaddockListener.class);
     PaddockListener relay = event -> listeners.emit(each -> each.onEvent(event));
     Supplier<List<PaddockCustomizer>> customizing =
-        Beans.remembered(() -> customizers.orderedStream().toList());
+        Beans.memoize(() -> customizers.orderedStream().toList());
     Adoption adoption =
         new Adoption(
             properties,

@@ -28,7 +28,7 @@ public final class Beans {
   }
 
   /** Memoizes a lookup without locking, so the lookup may run more than once. */
-  public static <T> Supplier<T> remembered(Supplier<T> lookup) {
+  public static <T> Supplier<T> memoize(Supplier<T> lookup) {
     AtomicReference<@Nullable T> known = new AtomicReference<>();
     return () -> {
       T found = known.get();
@@ -45,7 +45,7 @@ public final class Beans {
    * false if that fails, as in a dependency cycle. The caller must then retry once all singletons
    * exist, when a real failure is reported.
    */
-  public static boolean fetchAhead(Supplier<?> lookup) {
+  public static boolean tryCreateEagerly(Supplier<?> lookup) {
     try {
       var unused = lookup.get();
       return true;

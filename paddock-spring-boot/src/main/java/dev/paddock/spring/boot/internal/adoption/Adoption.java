@@ -48,7 +48,7 @@ public final class Adoption implements AutoCloseable {
   private static final Log log = Logs.of(Adoption.class);
   private static final int MAX_FACTORIES = 64;
   private static final long REOPEN_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final String INDIRECT =
+  private static final String INTERCEPTION_WARNING =
       "only blocking methods are protected, a miss reads twice, and there is no early refresh, no"
           + " shared load in an outage, and no replay of failed writes";
 
@@ -201,7 +201,7 @@ public final class Adoption implements AutoCloseable {
   /** Binds a writer to a new engine, or returns null if none can be opened now. */
   private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
-    AdoptedStore known = known(factory);
+    AdoptedStore known = existingStore(factory);
     if (closed || FactoryStores.isStopped(factory) || (known != null && known.isClosed())) {
       return null;
     }
@@ -239,7 +239,7 @@ public final class Adoption implements AutoCloseable {
    * another, so repointing a factory closes its store. An application may do that for every
    * request, so at most one store per minute is replaced.
    */
-  private @Nullable AdoptedStore known(RedisConnectionFactory factory) {
+  private @Nullable AdoptedStore existingStore(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);
     if (store == null || !store.route().isRetired()) {
       return store;
@@ -260,7 +260,7 @@ public final class Adoption implements AutoCloseable {
   /** Gets or opens a factory's store. Returns null after closing, or if there are too many. */
   private @Nullable AdoptedStore store(RedisConnectionFactory factory, boolean background) {
     while (!closed) {
-      AdoptedStore store = known(factory);
+      AdoptedStore store = existingStore(factory);
       if (store != null) {
         if (background) {
           store.route().followBackgroundWrites();
@@ -284,7 +284,7 @@ public final class Adoption implements AutoCloseable {
     var observer = onOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);
     Function<FactoryRoute, AdoptedStore> open = opener.get();
-    boolean plain = interception.isPlain(factory, INDIRECT);
+    boolean plain = interception.isPlain(factory, INTERCEPTION_WARNING);
     lock.lock();
     try {
       if (closed || stores.containsKey(factory) || !observer.equals(onOpened)) {
@@ -311,7 +311,7 @@ public final class Adoption implements AutoCloseable {
   /** Returns the engine for a cache-aside, or null while it has to work without one. */
   public @Nullable AdoptedStore storeOf(RedisConnectionFactory given) {
     RedisConnectionFactory factory = stores.containsKey(given) ? given : interception.unwrap(given);
-    AdoptedStore known = known(factory);
+    AdoptedStore known = existingStore(factory);
     if (known != null || closed || FactoryStores.isStopped(factory)) {
       return known;
     }

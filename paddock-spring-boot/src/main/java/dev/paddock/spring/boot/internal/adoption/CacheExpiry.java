@@ -39,7 +39,7 @@ public final class CacheExpiry {
   public static @Nullable Duration of(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
     RedisCache redis = behind(cache, read.cache().name());
-    if (redis == null || idles(redis.getCacheConfiguration())) {
+    if (redis == null || hasTimeToIdle(redis.getCacheConfiguration())) {
       return null;
     }
     try {
@@ -70,7 +70,7 @@ public final class CacheExpiry {
         : configuration.getTtlFunction().getTimeToLive(key, value);
   }
 
-  private static boolean idles(RedisCacheConfiguration configuration) {
+  private static boolean hasTimeToIdle(RedisCacheConfiguration configuration) {
     return TTL_FUNCTION != null && configuration.isTimeToIdleEnabled();
   }
 
@@ -95,7 +95,7 @@ public final class CacheExpiry {
     if (configuration == null) {
       return null;
     }
-    if (idles(configuration)) {
+    if (hasTimeToIdle(configuration)) {
       return "the cache has time-to-idle, so a value that is read does not expire";
     }
     return options.timeToLive() == null && Duration.ZERO.equals(fixedTtl(configuration))
@@ -138,7 +138,7 @@ public final class CacheExpiry {
                   names.apply(cache.getName()),
                   new Known(
                       fixedTtl(config),
-                      !idles(config) && AdoptedWriter.isDirect(cache.getNativeCache())),
+                      !hasTimeToIdle(config) && AdoptedWriter.isDirect(cache.getNativeCache())),
                   (one, other) -> one.equals(other) ? one : new Known(null, false));
             });
     return all;

@@ -28,7 +28,7 @@ public final class CacheInterceptorProcessor implements BeanPostProcessor, Prior
         ? new ProtectingCacheInterceptor(
             (CacheInterceptor) bean,
             beans,
-            Beans.remembered(() -> beans.getBean(Protection.BEAN_NAME, Protection.class)))
+            Beans.memoize(() -> beans.getBean(Protection.BEAN_NAME, Protection.class)))
         : bean;
   }
 

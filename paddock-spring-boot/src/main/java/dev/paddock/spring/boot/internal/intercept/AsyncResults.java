@@ -73,7 +73,7 @@ final class AsyncResults {
   @SuppressWarnings("unchecked")
   CompletableFuture<?> future() {
     MethodLoad load = loads.apply(Context.empty());
-    return cancelling(
+    return withCancellation(
         load, load.retrieve(innermost -> (CompletableFuture<@Nullable Object>) invoke()));
   }
 
@@ -98,7 +98,7 @@ final class AsyncResults {
         subscriber -> {
           MethodLoad load = loads.apply(subscriber);
           return Mono.fromFuture(
-              cancelling(
+              withCancellation(
                   load,
                   load.retrieve(
                       innermost -> {
@@ -144,7 +144,7 @@ final class AsyncResults {
     return cached instanceof Iterable<?> all ? all : List.of(cached);
   }
 
-  private static CompletableFuture<@Nullable Object> cancelling(
+  private static CompletableFuture<@Nullable Object> withCancellation(
       MethodLoad load, CompletableFuture<@Nullable Object> loading) {
     CompletableFuture<@Nullable Object> result = withOriginalFailure(load, loading);
     result.whenComplete(

@@ -34,8 +34,8 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     }
     Object followed =
         result instanceof CompletableFuture<?> future && mayReturn(CompletableFuture.class)
-            ? following(future.toCompletableFuture(), revocation())
-            : HAS_REACTOR ? Reactive.following(result, this) : null;
+            ? thenRevoke(future.toCompletableFuture(), revocation())
+            : HAS_REACTOR ? Reactive.thenRevoke(result, this) : null;
     if (followed != null) {
       return followed;
     }
@@ -60,7 +60,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
    * does not wrap failures, and it propagates cancellation to the work.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // The outcome reaches the returned future.
-  private static CompletableFuture<?> following(
+  private static CompletableFuture<?> thenRevoke(
       CompletableFuture<?> work, Supplier<CompletableFuture<?>> revocation) {
     CompletableFuture<@Nullable Object> result =
         new CompletableFuture<>() {
@@ -87,7 +87,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
      * Appends the revocation to a Mono or Flux, and returns null for any other result. Spring
      * presents a suspending function as a Mono.
      */
-    static @Nullable Object following(@Nullable Object result, EvictingMethod evicting) {
+    static @Nullable Object thenRevoke(@Nullable Object result, EvictingMethod evicting) {
       Mono<?> revocation = Mono.fromFuture(evicting.revocation());
       if (result instanceof Mono<?> mono && evicting.mayReturn(Mono.class)) {
         return Mono.usingWhen(Mono.just(mono), work -> work, work -> revocation);

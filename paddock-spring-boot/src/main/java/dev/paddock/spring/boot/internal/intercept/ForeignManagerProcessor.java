@@ -28,7 +28,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   public ForeignManagerProcessor(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
     this.environment = environment;
-    this.proxies = new ForeignProxies(this::started, Beans.remembered(this::properties));
+    this.proxies = new ForeignProxies(this::started, Beans.memoize(this::properties));
   }
 
   private @Nullable ForeignCaches started() {

@@ -76,7 +76,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     this.listeners = listeners;
     this.customizers = customizers;
     this.decorator =
-        Beans.remembered(
+        Beans.memoize(
             () ->
                 Optional.ofNullable(
                     TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
@@ -84,7 +84,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
 
   /** Returns whether a call can now open an engine without creating a bean. */
   public boolean prepareEarlyCalls() {
-    return Beans.fetchAhead(customizers);
+    return Beans.tryCreateEagerly(customizers);
   }
 
   @Override

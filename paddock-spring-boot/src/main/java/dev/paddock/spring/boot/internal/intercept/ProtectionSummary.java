@@ -61,7 +61,7 @@ public final class ProtectionSummary {
   private final Adoption adoption;
   private final ForeignCaches foreign;
   private final Map<String, Verdict> caches = new ConcurrentSkipListMap<>();
-  private final CacheJudge judge;
+  private final CacheClassifier classifier;
   private final Set<String> annotatedNames = new HashSet<>();
 
   /** For each cache that methods read, a protected cache that is read before it, or else itself. */
@@ -81,7 +81,7 @@ public final class ProtectionSummary {
     this.properties = properties;
     this.adoption = adoption;
     this.foreign = foreign;
-    this.judge = new CacheJudge(properties, adoption, foreign);
+    this.classifier = new CacheClassifier(properties, adoption, foreign);
   }
 
   void start(List<CacheAspectSupport> all) {
@@ -109,7 +109,7 @@ public final class ProtectionSummary {
         inspectLazy(name, aspects);
       }
     }
-    new IdleProperties(beans, properties).report(annotatedNames, caches, readFirst);
+    new IneffectiveProperties(beans, properties).report(annotatedNames, caches, readFirst);
     if (!methods.isEmpty()) {
       write();
     }
@@ -127,7 +127,7 @@ public final class ProtectionSummary {
               protects == 0
                   ? "observes " + watched.size() + ofAll
                   : "protects " + protects + ofAll + " and observes " + watched.size())
-          .append(", to count the loads that it could avoid. " + whereTheReportIs());
+          .append(", to count the loads that it could avoid. " + reportLocation());
     }
     text.append(" Caches: " + modes());
     unprotectedMethods()
@@ -145,7 +145,7 @@ public final class ProtectionSummary {
     }
   }
 
-  private String whereTheReportIs() {
+  private String reportLocation() {
     if (beans.containsBean("paddockEndpoint")) {
       String base =
           beans
@@ -163,7 +163,9 @@ public final class ProtectionSummary {
     Verdict verdict = requireNonNull(methods.get(method));
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     return cachesOf(method).stream().anyMatch(cache -> modes.get(cache) == ProtectionMode.OBSERVE)
-        && (verdict.isProtected() ? switchedOff(method) != null : verdict.equals(Verdict.UNKNOWN));
+        && (verdict.isProtected()
+            ? whySwitchedOff(method) != null
+            : verdict.equals(Verdict.UNKNOWN));
   }
 
   /** Lists a lazy bean's methods without creating it. */
@@ -215,7 +217,7 @@ public final class ProtectionSummary {
       for (CacheOperation operation : operations) {
         annotatedNames.addAll(operation.getCacheNames());
         if (operation instanceof CacheableOperation cacheable) {
-          Verdict verdict = judgeCaches(method, cacheable, aspect);
+          Verdict verdict = classifyCaches(method, cacheable, aspect);
           Verdict obstacle =
               verdict.isProtected()
                   ? obstacle(verdict, method, cacheable, operations, aspect)
@@ -277,7 +279,7 @@ public final class ProtectionSummary {
             true);
   }
 
-  private Verdict judgeCaches(
+  private Verdict classifyCaches(
       Method method, CacheableOperation operation, CacheAspectSupport aspect) {
     String named = operation.getCacheResolver() + operation.getCacheManager();
     Object source = named.isEmpty() ? aspect.getCacheResolver() : beans.getSingleton(named);
@@ -293,7 +295,7 @@ public final class ProtectionSummary {
       if (source instanceof CacheManager manager) {
         foreign.onDeclared(cache, manager);
       }
-      Verdict verdict = judge.cache(source, cache);
+      Verdict verdict = classifier.cache(source, cache);
       caches.merge(cache, verdict, Verdict::better);
       if (first == null) {
         readFirst.put(cache, cache);
@@ -301,10 +303,10 @@ public final class ProtectionSummary {
       } else {
         readFirst.putIfAbsent(cache, first);
       }
-      verdict = judge.call(verdict, source, method);
+      verdict = classifier.call(verdict, source, method);
       best = best == null ? verdict : best.better(verdict);
     }
-    return best == null ? judge.call(judge.cache(source, ""), source, method) : best;
+    return best == null ? classifier.call(classifier.cache(source, ""), source, method) : best;
   }
 
   /**
@@ -316,7 +318,7 @@ public final class ProtectionSummary {
     if (observed.putIfAbsent(new MethodClassKey(method, target.getClass()), true) != null) {
       return;
     }
-    Verdict verdict = unprotected == null ? Verdict.ADOPTED : judge.resolved(unprotected);
+    Verdict verdict = unprotected == null ? Verdict.ADOPTED : classifier.resolved(unprotected);
     if (unprotected != null && verdict.isProtected()) {
       verdict = Verdict.UNSUPPORTED_CALL;
     }
@@ -333,7 +335,7 @@ public final class ProtectionSummary {
    */
   void observedIfUnadopted(Method method, Object target, Cache cache) {
     if (!observed.containsKey(new MethodClassKey(method, target.getClass()))
-        && !judge.resolved(cache).isProtected()) {
+        && !classifier.resolved(cache).isProtected()) {
       observed(method, target, cache);
     }
   }
@@ -357,7 +359,7 @@ public final class ProtectionSummary {
     Map<String, String> reasons = new TreeMap<>();
     methods.forEach(
         (method, verdict) -> {
-          String reason = verdict.isProtected() ? switchedOff(method) : verdict.reason();
+          String reason = verdict.isProtected() ? whySwitchedOff(method) : verdict.reason();
           if (reason != null) {
             reasons.put(method, reason);
           }
@@ -372,7 +374,7 @@ public final class ProtectionSummary {
   }
 
   /** Returns the reason if none of a method's caches has protection on, and otherwise null. */
-  private @Nullable String switchedOff(String method) {
+  private @Nullable String whySwitchedOff(String method) {
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     String reason = null;
     for (String cache : cachesOf(method)) {

@@ -50,9 +50,9 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
       Supplier<PaddockProperties> properties,
       UnaryOperator<@Nullable String> placeholders) {
     // Cached, because the bean factory hands out no beans while it shuts down.
-    this.lockBean = Beans.remembered(lock);
+    this.lockBean = Beans.memoize(lock);
     this.defaultLock = defaultLock;
-    this.properties = Beans.remembered(properties);
+    this.properties = Beans.memoize(properties);
     this.placeholders = placeholders;
   }
 
@@ -71,7 +71,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
 
   /** Looks up the lock while a leased bean is created, so that its calls need no bean lookup. */
   void prepare() {
-    Beans.fetchAhead(
+    Beans.tryCreateEagerly(
         () -> {
           DefaultLock found = started ? null : defaultLock.get();
           startupLock = found;

@@ -43,14 +43,14 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ObjectUtils;
 
 /** Warns of cache properties that have no effect, or name no cache. */
-final class IdleProperties {
+final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
   private static final String CONFIRM = "confirm-loads";
   private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
 
   /** The properties that matter only on a method's first cache, where its callers read and wait. */
-  private static final Set<String> OF_FIRST_CACHE =
+  private static final Set<String> FIRST_CACHE_PROPERTIES =
       Set.of(
           "early-refresh",
           "early-refresh-at",
@@ -75,7 +75,7 @@ final class IdleProperties {
   private final List<String> asides = new ArrayList<>();
   private final Set<String> findings = new LinkedHashSet<>();
 
-  IdleProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
+  IneffectiveProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
     this.hasOwnManager = !Beans.existing(beans, CacheMethods.class).isEmpty();
@@ -155,30 +155,30 @@ final class IdleProperties {
                 && !name.equals("protection")
                 && !AdoptedOptions.NAMES.contains(name);
     if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
-      note(settings, BULKHEAD::equals, USE_LOAD_LIMIT);
-      note(
+      addFindings(settings, BULKHEAD::equals, USE_LOAD_LIMIT);
+      addFindings(
           settings,
           notAboutLoads.and(
               name -> !name.equals(BULKHEAD) && !AdoptedOptions.OWN_NAMES.contains(name)),
           "it applies only to Paddock's own cache manager");
       if (defaults) {
-        note(
+        addFindings(
             settings,
             AdoptedOptions.OWN_NAMES::contains,
             "an adopted cache takes it only from paddock.caches.<name>");
       }
     } else if (Verdict.COORDINATED.equals(verdict)) {
-      note(
+      addFindings(
           settings,
           notAboutLoads.or(AdoptedOptions.NOT_COORDINATED::contains),
           "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
-      note(
+      addFindings(
           settings,
           Set.of("adopt", "protection", CONFIRM)::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
-      note(settings, name -> !SWITCHES.contains(name), verdict.reason());
+      addFindings(settings, name -> !SWITCHES.contains(name), verdict.reason());
     }
   }
 
@@ -201,7 +201,7 @@ final class IdleProperties {
   private void checkOrder(List<Setting> own, String first) {
     List<Setting> ofFirst = own(first);
     for (Setting setting : own) {
-      if (OF_FIRST_CACHE.contains(setting.property)
+      if (FIRST_CACHE_PROPERTIES.contains(setting.property)
           && ofFirst.stream()
               .noneMatch(
                   each ->
@@ -224,11 +224,11 @@ final class IdleProperties {
     String obstacle =
         CacheExpiry.obstacle(Beans.existing(beans, CacheManager.class), name, options);
     if (obstacle != null) {
-      note(own, property -> property.startsWith("early-refresh"), obstacle);
+      addFindings(own, property -> property.startsWith("early-refresh"), obstacle);
     }
   }
 
-  private void note(List<Setting> settings, Predicate<String> idle, String reason) {
+  private void addFindings(List<Setting> settings, Predicate<String> idle, String reason) {
     for (Setting setting : settings) {
       if (idle.test(setting.property)) {
         findings.add(setting.source + " has no effect: " + reason);
@@ -250,13 +250,13 @@ final class IdleProperties {
         return;
       }
     }
-    if (known.stream().noneMatch(cache -> renames(name, cache))) {
+    if (known.stream().noneMatch(cache -> isTenantVariant(name, cache))) {
       findings.add(all + NO_CACHE);
     }
   }
 
   /** Returns whether a name looks like a tenant's variant, such as "north:plans" for "plans". */
-  private static boolean renames(String name, String cache) {
+  private static boolean isTenantVariant(String name, String cache) {
     return name.matches("(.*\\P{Alnum})?" + Pattern.quote(cache) + "(\\P{Alnum}.*)?");
   }
 

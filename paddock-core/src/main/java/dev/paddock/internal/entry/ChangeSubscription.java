@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Subscribes to a cache's change notifications on first use. A missed notification only delays an
  * invalidation, because near entries expire and timestamps are reread.
  */
-final class SpaceWatch implements ChangeListener {
+final class ChangeSubscription implements ChangeListener {
   private static final long RETRY_NANOS = 5_000_000_000L;
 
   private final EngineContext engine;
@@ -27,7 +27,7 @@ final class SpaceWatch implements ChangeListener {
   private final @Nullable Barriers barriers;
   private final AtomicBoolean started = new AtomicBoolean();
 
-  SpaceWatch(
+  ChangeSubscription(
       EngineContext engine,
       CacheEvents events,
       byte[] space,
@@ -62,12 +62,12 @@ final class SpaceWatch implements ChangeListener {
                 missed();
               } else {
                 subscription.close();
-                again();
+                scheduleRetry();
               }
             });
   }
 
-  private void again() {
+  private void scheduleRetry() {
     if (engine.isClosed()) {
       return;
     }

@@ -28,7 +28,7 @@ import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.util.ClassUtils;
 
 /** Decides whether a cache is protected, without creating it. */
-record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
+record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
   /** Classifies the cache that a manager or resolver will return for a name. */
   Verdict cache(@Nullable Object source, String name) {
     CacheGraph graph = new CacheGraph(source);
@@ -51,31 +51,31 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
       return Verdict.UNKNOWN;
     }
     if (!reachesRedis(graph)) {
-      return judge(source, graph, name);
+      return classify(source, graph, name);
     }
     // Only some of the caches behind a manager may be on Redis.
     List<Cache> existing =
         graph.all(Cache.class).filter(each -> name.equals(each.getName())).toList();
     if (existing.isEmpty()) {
-      return graph.all(CacheManager.class).anyMatch(CacheJudge::createsOtherCaches)
+      return graph.all(CacheManager.class).anyMatch(CacheClassifier::createsOtherCaches)
           ? Verdict.UNKNOWN
-          : judge(source, graph, name);
+          : classify(source, graph, name);
     }
     for (Cache cache : existing) {
       CacheGraph own = new CacheGraph(cache);
       if (reachesRedis(own)) {
-        return judge(cache, own, name);
+        return classify(cache, own, name);
       }
     }
     // Any other manager may put a local cache in front of one that it has yet to create.
     return source instanceof CompositeCacheManager || source instanceof SimpleCacheManager
-        ? judge(existing.get(0), new CacheGraph(existing.get(0)), name)
+        ? classify(existing.get(0), new CacheGraph(existing.get(0)), name)
         : Verdict.UNKNOWN;
   }
 
   /** Classifies a cache that a call has used. */
   Verdict resolved(Cache cache) {
-    return judge(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
+    return classify(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
   }
 
   /** Returns a method's verdict, which depends on its cache's verdict and its return type. */
@@ -97,7 +97,7 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
     return supported ? cache : Verdict.UNSUPPORTED_CALL;
   }
 
-  private Verdict judge(Object source, CacheGraph graph, String name) {
+  private Verdict classify(Object source, CacheGraph graph, String name) {
     if (isNative(graph)) {
       return Verdict.NATIVE;
     }
