@@ -93,14 +93,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     operations.add(operation);
   }
 
-  /** Runs an eviction that comes before the method. */
+  /** Runs a {@code beforeInvocation} eviction, and collects its keys for a second revocation. */
   void evictEarly(Runnable eviction) {
     CommitRevocations early = requireNonNullElseGet(earlyEvictions, CommitRevocations::new);
     early.collect(eviction);
     earlyEvictions = early;
   }
 
-  /** Runs the method. Every frame between it and Spring limits how deeply it can recurse. */
+  /** Runs the method. Each stack frame added here reduces how deeply the method can recurse. */
   private @Nullable Object run() {
     CommitRevocations early = earlyEvictions;
     CacheOperationInvoker body =
@@ -129,7 +129,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
             == SpringInternals.unproxied(invocation.getThis());
   }
 
-  /** What the {@link CallObserver} keeps about this call. */
+  /** Returns the state that the {@link CallObserver} has attached to this call. */
   public @Nullable Object observation() {
     return observation;
   }
@@ -142,7 +142,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return method;
   }
 
-  /** First called on the caller's thread. */
+  /** Describes the caller. The first call captures the trace, so it needs the caller's thread. */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -162,7 +162,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** Asked before Spring reads or writes for a cacheable operation. */
+  /** Returns whether Paddock handles an operation, so that Spring must skip its read and put. */
   boolean takesOver(Operation operation, @Nullable Object result) {
     current = operation;
     if (operation.isSync() && isProtected()) {
@@ -228,7 +228,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return atWriter.during(getOrLoad);
   }
 
-  /** Whether a lookup has reached a cache whose protection is off. */
+  /** Returns whether a lookup has reached a cache whose protection is off. */
   private boolean isBypassed() {
     return reads.stream().anyMatch(read -> read.observed.isBypassed());
   }
@@ -268,7 +268,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** After a failed read, no other caller's value could be read either, so nobody waits. */
+  /**
+   * Reads a foreign cache. After a failed read, the caller does not wait for another's load,
+   * because it could not read that value either.
+   */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
     Bypass bypass = foreign.bypass();
     ProtectedEntry entry;
@@ -310,7 +313,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     try {
       hit = foreign.read(key);
     } catch (RuntimeException e) {
-      // The application never makes this read, so its own call decides what happens.
+      // This read is Paddock's addition, so ignore its failure and let the cache's own get decide.
       return ownGet.get();
     }
     if (hit != null) {
@@ -344,8 +347,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /**
-   * A custom writer's failed lookup has no reply, so Spring proceeds as it does without Paddock,
-   * except for a load limit.
+   * Adds an adopted cache to the targets of the load. If a custom writer's lookup has failed, only
+   * the load limit applies.
    */
   private void addAdopted(Read read, @Nullable DueHit due) {
     WriterRead.Reply miss = read.observed.reply();
@@ -454,7 +457,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** Tells the summary of a miss, with the cache if it was not protected. */
+  /** Reports a miss to the protection summary. The cache is null if the miss was protected. */
   void report(@Nullable Cache unprotected) {
     if (!isBypassed()) {
       interceptor
@@ -464,7 +467,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** Reports the miss of a {@code sync} method, unless an outage may have kept it from a load. */
+  /**
+   * Reports the unprotected miss of a {@code sync} method. A protected cache is skipped, because an
+   * outage may be the cause.
+   */
   void reportIfUnadopted(Cache cache) {
     interceptor
         .protection()
@@ -483,7 +489,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   private @Nullable Object callThrough() {
     for (MethodLoad.Target target : targets) {
-      // Such a cache is otherwise read by its load.
+      // Paddock's own caches have not been read yet, because their load normally does that.
       Cache.ValueWrapper hit =
           target.entry() instanceof NativeEntry
               ? interceptor.read(target.cache(), target.key())

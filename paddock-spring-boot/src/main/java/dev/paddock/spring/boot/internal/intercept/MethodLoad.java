@@ -32,7 +32,7 @@ import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
  * Runs a method inside one {@link SharedLoad} for each of its protected caches, so that an eviction
- * from any of them refuses that cache's fill. Its other caches get an ordinary put.
+ * from any of them keeps the result out of that cache. Its other caches get an ordinary put.
  */
 final class MethodLoad {
   /** A protected cache that the method's result goes to. */
@@ -49,7 +49,7 @@ final class MethodLoad {
 
   private volatile boolean ran;
 
-  /** The operations that accept the result. */
+  /** The operations whose {@code condition} and {@code unless} allow the result to be stored. */
   private volatile List<Operation> storing = List.of();
 
   MethodLoad(
@@ -78,7 +78,10 @@ final class MethodLoad {
         : Coordinator.of(targets.get(0).entry.engine()).executor();
   }
 
-  /** The caller has left. Its load goes on for those who await it, unless it needs the caller. */
+  /**
+   * Handles the caller's cancellation. The load continues while others wait for it, unless it runs
+   * in the caller's transaction.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
   void cancel() {
     List<CompletableFuture<?>> unawaited = new ArrayList<>();
@@ -199,7 +202,10 @@ final class MethodLoad {
             Coordinator.of(shared.entry.engine()).executor());
   }
 
-  /** Another caller's load may have run in another process. Returns whether anything was put. */
+  /**
+   * Puts another caller's result into this process's local caches, because that load may have run
+   * elsewhere. Returns whether anything was put.
+   */
   private boolean fillLocalCaches(@Nullable Object value) {
     storing =
         operations.stream()
@@ -210,7 +216,10 @@ final class MethodLoad {
     return !storing.isEmpty();
   }
 
-  /** A waiter has no lease, so only a read after its puts can reveal a change that they undid. */
+  /**
+   * Corrects the local caches if the shared value has changed meanwhile. A waiter has no lease, so
+   * its puts may have overwritten a newer change.
+   */
   private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper current) {
     if (current == null) {
       forLocalCaches(value, interceptor::evict);
@@ -242,7 +251,10 @@ final class MethodLoad {
             });
   }
 
-  /** Only a method with other caches has to wait for the outcome of its fills. */
+  /**
+   * Returns whether any fill was rejected. It waits for the outcome only if the method has
+   * unprotected caches, which must then be evicted.
+   */
   private CompletableFuture<Boolean> wasRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);
     if (storing.stream().anyMatch(operation -> !otherCaches(operation).isEmpty())) {

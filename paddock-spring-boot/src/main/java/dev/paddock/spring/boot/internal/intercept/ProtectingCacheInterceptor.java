@@ -168,9 +168,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   /**
-   * After a failed read, Spring reports that failure in place of whatever its loader throws. A
-   * caller that was refused a load must learn of the refusal instead. A waiter that cannot read its
-   * copy runs its own method, whatever the error handler says.
+   * Runs Spring's {@code sync} lookup, with two corrections. If Paddock rejects the load, the
+   * caller gets that exception instead of an earlier read failure. If a waiter cannot deserialize
+   * the shared value, it runs its own method, whatever the error handler says.
    */
   private <T> @Nullable T getOrRefuse(
       Cache cache, Object key, WriterRead observed, Callable<T> loader) {
@@ -199,7 +199,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
   }
 
-  /** Gives a {@code sync} method a span if it runs inside a load that has yet to start. */
+  /** Gives a {@code sync} method a tracing span if the cache runs it as a protected load. */
   private static <T> Callable<T> traced(Callable<T> method) {
     OpenLoad outer = OpenLoad.current();
     CachedCall call = call();
@@ -246,8 +246,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   /**
-   * The error handler has swallowed a failed read, or the failure to deserialize a hit. Spring
-   * would now run the method for every caller, until Redis is back or the value expires.
+   * Runs a protected load after the error handler has swallowed a read or deserialization failure.
+   * Otherwise Spring would run the method for every caller, until Redis is back or the value
+   * expires.
    */
   private static <T> @Nullable T loadAfterError(Cache cache, Object key, Callable<T> loader)
       throws Exception {
@@ -262,7 +263,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     } catch (Cache.ValueRetrievalException e) {
       throw e.getCause() instanceof Exception cause ? cause : e;
     } catch (RuntimeException e) {
-      // The error handler has heard of this call already.
+      // The error handler has already been called once for this call.
       return own.isEmpty() ? loader.call() : own.get(0);
     }
   }
@@ -317,7 +318,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     remove(cache, null, immediate, () -> super.doClear(cache, immediate));
   }
 
-  /** Spring asks for an immediate eviction exactly if it comes before the method. */
+  /** Runs an eviction or clear. {@code immediate} means {@code beforeInvocation}. */
   private void remove(Cache cache, @Nullable Object key, boolean immediate, Runnable eviction) {
     if (immediate) {
       call().evictEarly(() -> change(cache, key, eviction));
@@ -327,7 +328,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
   }
 
-  /** Other caches revoke their leases themselves. */
+  /** Runs a write, first revoking the leases of a foreign cache. Other caches revoke their own. */
   private void change(Cache cache, @Nullable Object key, Runnable write) {
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign == null) {
@@ -399,7 +400,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     doEvict(cache, key, false);
   }
 
-  /** One annotation of one call. */
+  /** The evaluation context of one caching annotation in one call. */
   public final class Operation extends CacheOperationContext {
     private final CachedCall call;
     private final Supplier<Operation> copies;
@@ -412,18 +413,21 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       this.copies = () -> new Operation(metadata, args, target, call);
     }
 
-    /** Before Spring Framework 6.1, Spring has planned its put before the call takes it over. */
+    /**
+     * Checks the condition again, because before version 6.1, Spring plans its put before Paddock
+     * takes the operation over.
+     */
     @Override
     public boolean canPutToCache(@Nullable Object value) {
       return (!isCacheable() || isConditionPassing(value)) && super.canPutToCache(value);
     }
 
-    /** Spring remembers a context's key and condition, so an early evaluation needs its own. */
+    /** Returns a fresh context for early evaluation, since Spring caches the key and condition. */
     public Operation copy() {
       return copies.get();
     }
 
-    /** Spring skips an operation whose condition fails, which is how the call takes one over. */
+    /** Returns false for an operation that Paddock has taken over, so that Spring skips it. */
     @Override
     public boolean isConditionPassing(@Nullable Object result) {
       if (!isCacheable()) {
@@ -440,7 +444,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return getOperation() instanceof CacheableOperation cacheable && cacheable.isSync();
     }
 
-    /** Whether this is a {@code CachePut} that makes the method run even on a hit. */
+    /** Returns whether this is a {@code CachePut} that makes the method run even on a hit. */
     boolean forcesInvocation() {
       return getOperation() instanceof CachePutOperation put
           && (put.getCondition().contains("#result") || super.isConditionPassing(null));
