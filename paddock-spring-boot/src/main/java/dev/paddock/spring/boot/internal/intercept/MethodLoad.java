@@ -131,7 +131,7 @@ final class MethodLoad {
     }
   }
 
-  /** Takes the result of a call that {@link OpenLoad#skipsProtection goes through}. */
+  /** Stores the result of a call that is nested too deeply to be protected. */
   void storeWithoutLease(@Nullable Object value) {
     onResult(value);
     targets.forEach(target -> load(target, parent).storeWithoutLease(value));
