@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** One key of a bulk read. To its flight a caller like any other; what it says goes to the read. */
+/** The call for one key of a bulk read. It reports its outcome to the {@link BulkRead}. */
 final class BulkCall<K, V> extends Call<K, V> {
   private record Failed(Throwable why) {}
 
@@ -21,7 +21,7 @@ final class BulkCall<K, V> extends Call<K, V> {
 
   private final BulkRead<K, V> read;
 
-  /** A {@link Lookup}, what {@link Failed}, or {@link #LEFT}. */
+  /** A {@link Lookup}, a {@link Failed} or {@link #LEFT}; null until the call ends. */
   private final AtomicReference<@Nullable Object> outcome = new AtomicReference<>();
 
   private final AtomicBoolean loaded = new AtomicBoolean();
@@ -107,18 +107,17 @@ final class BulkCall<K, V> extends Call<K, V> {
     return read.blocks();
   }
 
-  /** The read has left without this key's outcome. */
+  /** Ends the call without a result, because the bulk read's caller has left. */
   void leave() {
     outcome.compareAndSet(null, LEFT);
   }
 
-  /** The value or absence; null if there is none. */
-  @SuppressWarnings("unchecked") // Nothing else is put there.
+  /** Returns the result, or null if the call has not succeeded. */
+  @SuppressWarnings("unchecked") // Only answer() stores a Lookup.
   @Nullable Lookup<V> found() {
     return outcome.get() instanceof Lookup<?> lookup ? (Lookup<V>) lookup : null;
   }
 
-  /** Why there is none; null if there is one. */
   @Nullable Throwable failure() {
     return outcome.get() instanceof Failed failed ? failed.why : null;
   }

@@ -23,14 +23,13 @@ final class BulkInvalidation {
   private final Function<StoreKey, CompletableFuture<@Nullable Void>> one;
   private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
 
-  /** Touched by one chunk at a time. */
+  /** Needs no lock, because chunks run one at a time. */
   private final List<Throwable> failures = new ArrayList<>();
 
   /**
-   * Makes one that has not begun.
+   * Prepares the invalidation of distinct keys.
    *
-   * @param keys no two the same
-   * @param limit how many are under way at most
+   * @param limit the number of keys in a chunk
    * @param one invalidates one key, and completes on the executor
    */
   BulkInvalidation(

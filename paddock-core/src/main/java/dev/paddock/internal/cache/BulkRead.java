@@ -41,11 +41,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bulk read: a call for each key, and two bulk loads, for what this caller waits for and for
- * what is refreshed behind it.
+ * One bulk read. It has a call for each key, a foreground {@link BulkLoad} for the missing keys,
+ * and a background one that refreshes stale keys.
  *
- * <p>It goes through the keys chunk by chunk. The next chunk begins when all that may be loaded
- * here of those before it has been loaded; what others are loading may come later.
+ * <p>Keys are read in chunks. The next chunk starts once this read has finished its own loads for
+ * the previous chunk. It does not wait for keys that other callers are loading.
  */
 final class BulkRead<K, V> {
   private final CacheParts<K, V> cache;
@@ -58,12 +58,11 @@ final class BulkRead<K, V> {
   private final EngineContext engine;
   private final CallOptions<K, V> options;
 
-  /** As given, the same key perhaps more than once. */
+  /** The keys as the caller passed them, including duplicates. */
   private final List<K> keys;
 
   private final List<StoreKey> storeKeys;
 
-  /** Each key once. */
   private final List<StoreKey> distinct;
 
   private final Map<StoreKey, K> userKeys = new LinkedHashMap<>();
@@ -72,27 +71,19 @@ final class BulkRead<K, V> {
   private final BulkLoad<K, V> background;
   private final Serial turns = new Serial(this::onInternalFailure);
 
-  /** How many keys have been asked for; touched in turns. */
+  /** The number of keys whose calls have started. Confined to the serialized tasks. */
   private int begun;
 
   private final AtomicInteger unanswered;
   private final AtomicInteger unloaded;
 
-  /**
-   * Whose thread runs what is to run in the caller's context; null if the caller does not block.
-   */
+  /** Runs steps on the calling thread; null for an asynchronous read. */
   private final @Nullable BlockingCall<K, V> caller;
 
   private final CompletableFuture<BulkResult<K, V>> done = new CompletableFuture<>();
   private volatile boolean left;
 
-  /**
-   * Makes a read that has not begun.
-   *
-   * @param keys at least one
-   * @param storeKeys the same in the store
-   * @param blocking whether the current thread is going to wait for the end
-   */
+  /** Prepares a read of at least one key. If it is blocking, this thread must await it. */
   BulkRead(
       CacheParts<K, V> cache,
       ReadPath<K, V> reads,
@@ -134,9 +125,7 @@ final class BulkRead<K, V> {
             : null;
   }
 
-  // ---------------------------------------------------------------- chunks
-
-  /** Begins the first chunk. Serialized: chunks that end at once must not nest. */
+  /** Starts the first chunk. Chunks are serialized, so that quick ones do not recurse. */
   void begin() {
     int chunk = Math.min(distinct.size(), cache.config().maxBulkSize());
     if (blocks() || engine.admit(cache.config().name(), done, chunk)) {
@@ -147,7 +136,7 @@ final class BulkRead<K, V> {
   private void beginChunk() {
     int from = begun;
     int to = Math.min(distinct.size(), from + cache.config().maxBulkSize());
-    // Before it is known to be wanted: else nobody would free it.
+    // Pause before checking for a caller that has left, or its resume could come first.
     background.hold();
     if (left || from == to) {
       background.free();
@@ -167,7 +156,7 @@ final class BulkRead<K, V> {
     reads.startTogether(chunk);
   }
 
-  /** Everybody has been asked for; what is stale is refreshed without holding up anybody. */
+  /** Starts the background refresh, now that all stale keys of the chunk are known. */
   private void onDecided() {
     background.free();
   }
@@ -192,9 +181,7 @@ final class BulkRead<K, V> {
     leave();
   }
 
-  // ---------------------------------------------------------------- the calls' side
-
-  /** Runs a step in the caller's context, later; false if the caller has left. */
+  /** Schedules a step in the caller's context. Returns false if the caller has left. */
   boolean execute(Call.Step step) {
     if (left) {
       return false;
@@ -215,12 +202,12 @@ final class BulkRead<K, V> {
     return caller != null;
   }
 
-  /** Another caller or process has the key. */
+  /** Leaves a key out of the batch, because another caller or process is loading it. */
   void decided(BulkCall<K, V> call) {
     foreground.decided(call.storeKey);
   }
 
-  /** A load for a caller that has had its stale value: after those that others wait for. */
+  /** Adds a key whose stale value was served to the background batch, and returns that batch. */
   Loader<K, V> backgroundLoader(BulkCall<K, V> call) {
     background.expect(call.storeKey);
     return background;
@@ -254,10 +241,8 @@ final class BulkRead<K, V> {
     background.free();
   }
 
-  // ---------------------------------------------------------------- the end
-
   /**
-   * Waits for the end, in the thread that made this.
+   * Waits for the result. Only the thread that created this read may call it.
    *
    * @throws PaddockInterruptedException if the thread is interrupted
    * @throws PaddockClosedException if the Paddock closes
@@ -286,7 +271,6 @@ final class BulkRead<K, V> {
         cause);
   }
 
-  /** A closed Paddock fails the whole read. */
   private BulkResult<K, V> opened(BulkResult<K, V> result) {
     for (Throwable failure : result.failures().values()) {
       if (failure instanceof PaddockClosedException) {
@@ -330,7 +314,7 @@ final class BulkRead<K, V> {
     return new BulkResult<>(values, absent, failures, stale);
   }
 
-  /** The caller's own future of the result. Cancelling it makes the caller leave. */
+  /** Returns the future for the application. Cancelling it ends the read. */
   <R> CompletableFuture<R> view(Function<BulkResult<K, V>, R> form) {
     CompletableFuture<R> view = new CompletableFuture<>();
     CompletionStage<BulkResult<K, V>> ended = done;
@@ -357,7 +341,6 @@ final class BulkRead<K, V> {
     return view;
   }
 
-  /** What a read of no keys finds. */
   static <K, V> BulkResult<K, V> nothing() {
     return new BulkResult<>(
         Collections.emptyMap(),
@@ -366,7 +349,7 @@ final class BulkRead<K, V> {
         Collections.emptySet());
   }
 
-  /** The values, if no key has failed. */
+  /** Returns the values, or throws if any key has failed. */
   static <K, V> Map<K, V> values(String cache, Collection<?> asked, BulkResult<K, V> result) {
     if (result.isComplete()) {
       return result.values();

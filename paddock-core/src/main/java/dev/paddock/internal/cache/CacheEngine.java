@@ -50,7 +50,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   final Changes changes;
   private final CacheCoordinator<K, V> coordinator;
 
-  /** Null without a bulk loader. */
+  /** Batches single reads for the cache's bulk loader; null if it has none. */
   private final @Nullable CoalescedLoads<K, V> coalesced;
 
   CacheEngine(CacheParts<K, V> parts, LoadGate gate) {
@@ -100,8 +100,6 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     reads.enabled = on;
   }
 
-  // ---------------------------------------------------------------- calls
-
   @Override
   public @Nullable V get(K key) {
     return get(key, ownLoader(), defaults);
@@ -115,7 +113,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return kept != null ? kept.value() : getFar(key, loader, options);
   }
 
-  /** As the interface has it, but a near hit makes no loader. */
+  /** Overrides the default method so that a near cache hit allocates no loader. */
   @Override
   public @Nullable V get(K key, KeyLoader<? super K, ? extends V> loader) {
     requireNonNull(loader, "loader");
@@ -167,7 +165,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     try {
       return lookup(key).value();
     } catch (StoreException e) {
-      // Told as an event; for this method a store that is gone knows of no value.
+      // The failure was reported as an event. This method treats an outage as a miss.
       return null;
     }
   }
@@ -250,7 +248,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return read.view(result -> result);
   }
 
-  /** Null if there is nothing to read. */
+  /** Returns null if there are no keys. */
   private @Nullable BulkRead<K, V> bulkRead(
       Collection<? extends K> keys,
       BulkLoader<K, V> loader,
@@ -292,7 +290,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return call;
   }
 
-  /** Records what only the calling thread knows. */
+  /** Captures the calling thread's context, and whether that thread is inside a loader. */
   private void prepare(Call<K, V> call) {
     if (call.loader == null) {
       return;

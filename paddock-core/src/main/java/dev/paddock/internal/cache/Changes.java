@@ -33,7 +33,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The explicit writes of one cache. Each reports whether it happened, did not, or may have. */
+/**
+ * Sends the puts and invalidations of one cache. A failure says whether the write may still have
+ * reached the store.
+ */
 final class Changes {
   private static final int PUT_RETRIES = 10;
 
@@ -64,7 +67,7 @@ final class Changes {
     this.order = new WriteOrder(engine);
   }
 
-  /** Replays the queue, and once more after the writes in progress, which may add to it. */
+  /** Replays queued invalidations now, and again after the pending writes, which may queue more. */
   CompletableFuture<?> drain() {
     CompletableFuture<?>[] writes = pending.values().toArray(CompletableFuture[]::new);
     CompletableFuture<Void> replayed =
@@ -122,7 +125,7 @@ final class Changes {
     invalidations.queueKey(key, hard);
   }
 
-  /** A future whose dependents never run on a thread of the store. */
+  /** Returns a future that completes on the executor, to keep user code off the store's threads. */
   private CompletableFuture<@Nullable Void> onExecutor(CompletionStage<@Nullable Void> done) {
     CompletableFuture<@Nullable Void> view = new CompletableFuture<>();
     done.whenComplete(
@@ -265,7 +268,7 @@ final class Changes {
       done.complete(null);
       return;
     }
-    // Whatever is stored now is not what the caller wanted.
+    // The put failed, so the stored value is outdated.
     invalidations.key(
         key,
         true,
@@ -300,10 +303,7 @@ final class Changes {
     return submit(key, true, blocking, returnWhenQueued);
   }
 
-  /**
-   * Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. Completes on a
-   * thread of the store.
-   */
+  /** Ignores {@code returnWhenQueued}, and completes on a thread of the store. */
   CompletableFuture<@Nullable Void> invalidateConfirmed(StoreKey key) {
     return submit(key, true, true, false);
   }
@@ -351,7 +351,7 @@ final class Changes {
   private WriteOrder.Write outdate(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detach(key);
-    // Merged writes share this result, and each decides for itself whether queued is enough.
+    // Merged writes share this result. Each decides whether being queued counts as success.
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     var unused =
         result.whenComplete(
@@ -429,7 +429,6 @@ final class Changes {
     }
   }
 
-  /** Waits for a change as a blocking method does. */
   static void await(CompletableFuture<@Nullable Void> done, String doing, Runnable onInterrupt) {
     try {
       done.get();
@@ -440,7 +439,7 @@ final class Changes {
           "interrupted while " + doing + "; it may have happened", e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof StoreException cause) {
-        // Thrown anew, so that the trace shows the caller.
+        // A new exception, so that the stack trace shows the caller.
         StoreException anew =
             new StoreException(
                 String.valueOf(cause.getMessage()), cause.getCause(), cause.mayHaveHappened());

@@ -43,7 +43,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the caches of one Paddock share: the store, the environment, and the flights under way. */
+/** Creates and closes the caches of one Paddock, and owns their store and environment. */
 public final class Engine {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -52,7 +52,7 @@ public final class Engine {
   /** How long pending writes may delay closing, beyond one command timeout. */
   private static final long DRAIN_MILLIS = 4_000;
 
-  /** For a look at a server's clock. */
+  /** An arbitrary key, which selects the server whose clock offset is reported. */
   private static final StoreKey ANY_KEY = StoreKey.of(new byte[0], "paddock".getBytes(UTF_8));
 
   private final Environment env;
@@ -68,14 +68,9 @@ public final class Engine {
   private volatile @Nullable EngineContext adopted;
 
   /**
-   * Makes an engine.
+   * Creates an engine, which closes the environment and the store when it is closed.
    *
-   * @param env clocks, timers, executor, randomness; closed with the engine
-   * @param store the store; closed with the engine
-   * @param options time-outs
-   * @param maxConcurrentLoads how many loads run at once; {@link Integer#MAX_VALUE} for no limit
-   * @param maxQueuedLoads how many wait for that
-   * @param listeners are told what happens
+   * @param maxConcurrentLoads {@link Integer#MAX_VALUE} for no limit
    */
   public Engine(
       Environment env,
@@ -103,7 +98,7 @@ public final class Engine {
     return open(context, configuration, requiresCopies);
   }
 
-  /** Builds a cache whose keys and bytes are the application's own, on the same connection. */
+  /** Creates a cache that stores the application's keys and bytes unchanged. */
   public <K, V> Cache<K, V> openAdopted(
       CacheConfiguration<K, V> configuration, boolean requiresCopies) {
     building.lock();
@@ -153,12 +148,10 @@ public final class Engine {
     return cache;
   }
 
-  /** Returns a new invalidator for the caches of this engine. */
   public Invalidator invalidator() {
     return new EngineInvalidator(context, caches);
   }
 
-  /** Returns the current problems of all caches. */
   public List<CacheProblem> problems() {
     return context.problems().current();
   }
@@ -178,21 +171,12 @@ public final class Engine {
     return flights;
   }
 
-  /**
-   * Returns the caches made so far.
-   *
-   * @return the caches, by name
-   */
+  /** Returns the caches, sorted by name. */
   public List<Cache<?, ?>> caches() {
     return List.copyOf(caches.values());
   }
 
-  /**
-   * Tells how things are.
-   *
-   * @param only the name of a cache, to count what is of that alone; null for all
-   * @return the state, whose parts may be a moment apart
-   */
+  /** Returns a non-atomic snapshot, with the loads of the named cache, or of all if null. */
   public PaddockState state(@Nullable String only) {
 
     int all = 0;
@@ -238,13 +222,10 @@ public final class Engine {
     Runtime.getRuntime().addShutdownHook(thread);
   }
 
-  /**
-   * Closes and waits until that is done, for no longer than commands and connections may take to
-   * end, or until the thread is interrupted, which keeps its flag.
-   */
+  /** Closes the engine, and waits for a bounded time or until the thread is interrupted. */
   public void close() {
     CompletableFuture<@Nullable Void> done = closeAsync();
-    // A listener runs in the middle of work that has to end first.
+    // A listener must not wait, because closing waits for the work that called the listener.
     if (!Events.isInsideListener()) {
       await(done);
     }
@@ -265,7 +246,7 @@ public final class Engine {
         LOGGER.log(System.Logger.Level.WARNING, "closing continues in the background");
       }
     } catch (InterruptedException e) {
-      // Closing goes on by itself.
+      // Closing continues in the background.
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
       throw new IllegalStateException("closing failed", e.getCause());
@@ -276,7 +257,7 @@ public final class Engine {
     }
   }
 
-  /** Null if the environment is closed, and then so is all else in a moment. */
+  /** Returns null if the environment is already closed, which is the last step of closing. */
   private Environment.@Nullable Timer scheduleLimit(CompletableFuture<@Nullable Void> limit) {
     try {
       return env.schedule(
@@ -287,11 +268,7 @@ public final class Engine {
     }
   }
 
-  /**
-   * Ends every wait, gives the leases back, then closes the store and the environment.
-   *
-   * @return completes when that is done
-   */
+  /** Ends all waits, releases the leases, and then closes the store and the environment. */
   public CompletableFuture<@Nullable Void> closeAsync() {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     if (!closed.compareAndSet(null, done)) {

@@ -196,7 +196,8 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   }
 
   /**
-   * Bypasses the gateway, where nothing would ever resolve a problem of a cache that is not built.
+   * Sends a command without the gateway. The gateway would record a failure as a cache's problem,
+   * and nothing clears that if this process has not built the cache.
    */
   private <T> CompletableFuture<T> call(StoreKey key, Supplier<CompletionStage<T>> command) {
     CompletableFuture<T> result = new CompletableFuture<>();

@@ -140,7 +140,7 @@ final class Invalidations {
             then.accept(error);
             return;
           }
-          // After the timestamp is known, so that what is kept from now on was checked against it.
+          // Only now is the timestamp known, against which new local copies are checked.
           cache.local().raised(label, millis);
           cache.events().tagInvalidated(request.key(), tag);
           Runnable settled =
@@ -175,8 +175,8 @@ final class Invalidations {
   }
 
   /**
-   * Guards the next reads of a caller that stopped waiting. A full queue is no overflow yet,
-   * because the original command is still in progress.
+   * Queues an invalidation whose caller was interrupted, so that its next read can't see the old
+   * value. A full queue is not reported, because the original command is still in progress.
    */
   void abandonKey(StoreKey key, boolean hard) {
     offerKey(key, hard);

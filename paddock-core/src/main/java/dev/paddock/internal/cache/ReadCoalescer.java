@@ -16,17 +16,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets callers of the same key share a GET that has <em>not been sent yet</em>: per key one is in
- * flight and one collects whoever comes meanwhile. A GET that is under way must not be joined: its
- * reply may be older than an invalidation that has returned since.
+ * Lets callers of the same key share a GET that has <em>not been sent yet</em>. Each key has at
+ * most one GET in progress, and callers that arrive meanwhile queue for the next. They must not
+ * join the current GET, whose reply may predate an invalidation that has since completed.
  */
 final class ReadCoalescer<K, V> {
-  /** Takes the reply, in the caller's context. */
+  /** Receives the reply, in the caller's context. */
   interface OnRead<K, V> {
     void accept(Call<K, V> call, @Nullable ReadReply reply, @Nullable StoreException error);
   }
 
-  /** Takes the calls that found nothing, on the thread of the reply. */
+  /** Receives the calls that missed, on the thread that delivered the reply. */
   interface OnMissing<K, V> {
     void accept(List<Call<K, V>> calls);
   }
@@ -47,8 +47,8 @@ final class ReadCoalescer<K, V> {
   }
 
   /**
-   * A GET under way, and who collects for the next one: the newest of these, each of which knows
-   * the one before. Only the reply's thread takes from it, or ends it.
+   * The calls that wait for a key's next GET, as a lock-free stack. Only the thread that handles
+   * the current GET's reply empties or ends it.
    */
   private static final class Slot<K, V> {
     private final AtomicReference<@Nullable Object> newest = new AtomicReference<>();
@@ -67,7 +67,7 @@ final class ReadCoalescer<K, V> {
       }
     }
 
-    /** Takes all, the oldest first. */
+    /** Removes all calls, and returns them as a linked list with the oldest first. */
     @Nullable Call<K, V> take() {
       Call<K, V> oldest = null;
       Call<K, V> next = newest.get() == null ? null : callOf(newest.getAndSet(null));
@@ -80,23 +80,23 @@ final class ReadCoalescer<K, V> {
       return oldest;
     }
 
-    /** Ends the slot, unless somebody collects there. */
+    /** Ends the slot. Returns false if calls are waiting in it. */
     boolean end() {
       return newest.compareAndSet(null, ENDED);
     }
 
-    @SuppressWarnings("unchecked") // Nothing else is put there.
+    @SuppressWarnings("unchecked") // An open slot holds only calls.
     private @Nullable Call<K, V> callOf(@Nullable Object top) {
       return (Call<K, V>) top;
     }
   }
 
-  /** Reads; called by any thread, which is not held up. */
+  /** Reads the call's key without blocking. Safe on any thread. */
   void read(Call<K, V> call) {
     read(call, false);
   }
 
-  /** Reads on the call's own thread, at its beginning, where it may wait for the reply. */
+  /** Reads on the caller's own thread, which may block for the reply if the call is blocking. */
   void readHere(Call<K, V> call) {
     read(call, call.blocks());
   }
@@ -119,9 +119,9 @@ final class ReadCoalescer<K, V> {
   }
 
   /**
-   * Sends the GET of a call, and of those that follow it in {@code collected}.
+   * Sends one GET for a linked list of calls.
    *
-   * @param here on the thread of the only call; the next GET is not its business any more
+   * @param here whether the current thread belongs to the only call, and may block for this reply
    */
   private void send(Slot<K, V> slot, Call<K, V> first, boolean here) {
     StoreKey key = first.storeKey;
@@ -138,18 +138,17 @@ final class ReadCoalescer<K, V> {
                 : gateway.store().read(key),
         (@Nullable ReadReply reply, @Nullable StoreException error) -> {
           if (reply instanceof ReadReply.Missing) {
-            // Nothing of the caller's is to run before the next command, so no thread is woken for
-            // it;
-            // and all together, for what is asked from here on is younger than each of their calls.
+            // A miss runs no user code, so no caller's thread is woken. The calls go on as a group,
+            // because the next command is sent after all of them began.
             List<Call<K, V>> calls = listOf(first);
             addLoading(calls, slot);
             sendNext(slot, key);
             onMissing.accept(calls);
             return;
           }
-          // They have waited for a store that does not answer; a GET of theirs would wait again.
+          // After a timeout, the queued calls fail too instead of waiting out another one.
           Call<K, V> more = error != null && gateway.isOverdue(sentNanos) ? slot.take() : null;
-          // The next GET first: those who collected meanwhile should not wait for this batch.
+          // Send the next GET first, so that the queued calls do not wait for these answers.
           sendNext(slot, key);
           answer(first, reply, error);
           answer(more, reply, error);
@@ -162,7 +161,7 @@ final class ReadCoalescer<K, V> {
     Call<K, V> next = first;
     while (next != null) {
       Call<K, V> call = next;
-      // Before it can be collected again.
+      // Unlink the call before it can join another list.
       next = call.collected;
       call.collected = null;
       call.execute(() -> onRead.accept(call, reply, error));
@@ -182,8 +181,8 @@ final class ReadCoalescer<K, V> {
   }
 
   /**
-   * Takes those of the next batch who would load. To them a miss, however old, only says to ask for
-   * the lease, and the answer to that is younger than their call. In a herd it saves a GET.
+   * Adds the queued calls that have a loader to those that missed, which saves a GET. An outdated
+   * miss is harmless to them, because their request for the lease reads the key again.
    */
   private void addLoading(List<Call<K, V>> calls, Slot<K, V> slot) {
     Call<K, V> next = slot.take();

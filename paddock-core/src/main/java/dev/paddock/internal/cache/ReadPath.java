@@ -56,7 +56,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     this.flights = new FlightTable<>(cache, gate, this);
   }
 
-  /** What this process keeps of a key for such a call; null if nothing. */
+  /** Returns the near cache's entry, or null if it has none or the options rule it out. */
   @Nullable Lookup<V> nearValue(K key, CallOptions<K, V> options) {
     NearCache<K, V> from = near;
     if (from == null
@@ -135,8 +135,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Goes through calls for one key again, after what they shared turned out to be too old or of no
-   * use. Those who need not read first go together, so that one load serves them all.
+   * Restarts calls for one key that could not use the result they waited for. Calls that skip the
+   * read go on together, so that one load serves them all.
    */
   @Override
   public void startOver(List<Call<K, V>> calls) {
@@ -179,7 +179,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  /** Sends those who would load on together; not in their context, where only loading has to be. */
+  /** Handles calls that missed. This runs no user code, so it needs no caller's context. */
   private void onMissing(List<Call<K, V>> calls) {
     List<Call<K, V>> loading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
@@ -218,7 +218,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return near == null ? null : near.tagStamps(entry.tags());
   }
 
-  /** Decodes for a caller. If that fails the caller goes on to have the entry replaced. */
+  /** Decodes an entry. If that fails, it treats the call as a miss and returns null. */
   private @Nullable V decoded(Call<K, V> call, StoredEntry entry) {
     try {
       return cache.coder().decode(entry);
@@ -234,7 +234,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     miss(call);
   }
 
-  /** Uses an entry that came with the answer to an acquire, which took it for fresh. */
   @Override
   public void useAcquired(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
@@ -254,7 +253,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return new Lookup<>(Lookup.State.MISSING, null, false);
   }
 
-  /** Nobody joins these reads, because they are sent immediately; see {@link ReadCoalescer}. */
+  /** Reads several keys in one round trip, without the {@link ReadCoalescer}. */
   private void readTogether(List<Call<K, V>> calls) {
     Function<StoreKey, CompletionStage<ReadReply>> replies =
         gateway.readAll(calls.stream().map(call -> call.storeKey).toList());
@@ -302,9 +301,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Checks schema version and tags. If the entry does not pass, the call continues elsewhere.
+   * Checks an entry's schema version and tags. If it returns false, the call has become a miss or
+   * is waiting for the tags' invalidation timestamps.
    *
-   * @param again runs once missing invalidation timestamps have been read
+   * @param again runs if the entry turns out to be valid once those timestamps have been read
    */
   private boolean passes(Call<K, V> call, StoredEntry entry, Runnable again) {
     String mismatch = policy.mismatch(entry);
@@ -313,7 +313,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().watch();
-    // By identity: an entry that was read again can enter the near cache, so it is checked again.
+    // Compared by identity: a newly read copy may enter the near cache, so it needs its own check.
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.passedTagCheck() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {
@@ -350,7 +350,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   /**
    * Answers with a fresh entry; false if it can't be decoded.
    *
-   * @param tagStamps the near cache's, from before the entry was judged
+   * @param tagStamps the near cache's tag stamps from before the entry was validated
    */
   private boolean hit(Call<K, V> call, StoredEntry entry, int @Nullable [] tagStamps) {
     Lookup<V> answer;
@@ -395,7 +395,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return true;
   }
 
-  /** Uses a stale entry that the caller accepts; the refresh is under way already. */
   @Override
   public void useStale(Call<K, V> call, StoredEntry entry) {
     if (entry.negative()) {

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers each shard's generation for a second, so that most invalidations stay one command. */
+/** Caches each shard's {@link Generation} for a second, to save a command per invalidation. */
 final class RecentGenerations {
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_SHARDS = 1024;
@@ -39,7 +39,7 @@ final class RecentGenerations {
     private final Set<Long> seen = new HashSet<>();
     private long current;
 
-    /** A generation that comes back reveals a proxy with several servers behind one address. */
+    /** Records a generation. If an earlier one reappears, a proxy is hiding several servers. */
     Generation observe(Generation generation) {
       lock.lock();
       try {

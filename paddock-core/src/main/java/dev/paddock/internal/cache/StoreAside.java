@@ -53,7 +53,7 @@ public final class StoreAside<V> implements Deleter {
     this.hasMaxWait = hasMaxWait;
   }
 
-  /** Puts a front on a cache that {@link Engine#openAdopted} has built. */
+  /** Wraps a cache that {@link Engine#openAdopted} has built. */
   public static <V> CacheAside<String, V> of(
       Cache<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
     StoreAside<V> aside = new StoreAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
@@ -90,7 +90,7 @@ public final class StoreAside<V> implements Deleter {
     return result;
   }
 
-  /** The gateway's deadline bounds the wait. */
+  /** Returns the gateway's deadline bounds the wait. */
   private static <T> @Nullable T await(CompletableFuture<@Nullable T> reply) {
     try {
       return reply.join();
@@ -104,14 +104,14 @@ public final class StoreAside<V> implements Deleter {
     return true;
   }
 
-  /** The replay of a put that did arrive deletes its value too, which costs one load. */
+  /** Ignores {@code keep}, so replaying a put that did arrive costs an extra load. */
   @Override
   public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
     StoreKey storeKey = storeKey(key);
     return ask("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
   }
 
-  /** Each of these keys loses its value too, as it would a moment later. */
+  /** Revokes the leases by deleting their keys, which the caller is about to delete anyway. */
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
     Predicate<KeyRange> matches = KeyRange.pattern(pattern).matcher();
@@ -138,7 +138,7 @@ public final class StoreAside<V> implements Deleter {
     return done;
   }
 
-  /** The steps are not chained, because a scan of a large database has very many. */
+  /** Deletes one page and starts the next. A chain of futures would grow with the database. */
   private void sweep(
       StoreKey pattern,
       boolean leased,
@@ -273,7 +273,7 @@ public final class StoreAside<V> implements Deleter {
       byte[] payload = RawValues.payload(codec.encode(value), timeToLive);
       StoredEntry entry =
           new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
-      // The TTL that counts is in the payload.
+      // The store ignores the TTL argument, and uses the one in the payload.
       PutOutcome outcome =
           await(
               ask(

@@ -31,7 +31,7 @@ final class WriteOrder {
     ACTION
   }
 
-  /** Of consecutive queued writes of one kind only the last is sent; all get its result. */
+  /** A queued write. Consecutive writes of one kind are merged: all get the last one's result. */
   record Write(Kind kind, CompletableFuture<@Nullable Void> result, Sender sender) {
     void send(boolean outage, Consumer<Boolean> done) {
       sender.send(outage, done);
@@ -70,7 +70,10 @@ final class WriteOrder {
     this.engine = engine;
   }
 
-  /** A blocking write starts no queue, because its thread can't issue another one meanwhile. */
+  /**
+   * Sends a write after the key's earlier ones. A blocking write creates no queue, because its
+   * thread can't issue another write meanwhile.
+   */
   void submit(StoreKey key, boolean blocking, Write write) {
     if (enqueue(key, !blocking, write)) {
       flush(key);
@@ -79,12 +82,12 @@ final class WriteOrder {
     }
   }
 
-  /** Reserves a write's place. If it is first, {@link #flush} or the next write sends it. */
+  /** Queues a write without sending it. {@link #flush} or the key's next write starts the queue. */
   void defer(StoreKey key, Write write) {
     enqueue(key, true, write);
   }
 
-  /** Holds back later writes until a blocking write that its caller has abandoned ends. */
+  /** Holds back the key's later writes until an interrupted caller's write has ended. */
   void waitFor(StoreKey key, CompletableFuture<@Nullable Void> result) {
     Sender wait =
         (outage, done) -> {
@@ -167,7 +170,7 @@ final class WriteOrder {
       lock.unlock();
     }
     if (next == null) {
-      // All together, so that they do not wait out one timeout each.
+      // After a failure, send the rest concurrently so that their timeouts overlap.
       queue.forEach(write -> write.send(true, ignored -> {}));
       return;
     }

@@ -12,15 +12,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The waits that other processes must know about. A queued load keeps its key's lease, so whoever
- * waits for that key passes its priority to that load, or takes the key over. Confined to the
- * limiter's serialized tasks.
+ * The waiting calls that this process reports to the others on a load limit. A queued load keeps
+ * its key's lease, so a waiter must pass its priority to that load or take the key over. Confined
+ * to the limiter's serialized tasks.
  */
 final class BlockedCalls {
-  /** With a key's digest: a caller waits for it, so its load is no longer just a refresh. */
+  /** Prefix for a key that a caller waits for, so that a refresh of it gets priority. */
   static final String FOREGROUND = "F";
 
-  /** With a key's digest: a loader waits for it and could load it with its own permit. */
+  /** Prefix for a key that a loader waits for, and could load with its own permit. */
   static final String NESTED = "N";
 
   /** A permit holder has long been waiting for a cache outside this limit, perhaps in a cycle. */
@@ -33,9 +33,8 @@ final class BlockedCalls {
   static final long FOREGROUND_NANOS = 250_000_000L;
   private static final int MAX_TOKENS = 32;
 
-  /** One call's wait. */
   static final class Wait {
-    /** Null if the call waits outside this limit. */
+    /** The digest of the awaited key; null if its cache does not use this limit. */
     final @Nullable String key;
 
     final List<Permit> lenders;
@@ -69,7 +68,7 @@ final class BlockedCalls {
     return plain.isEmpty() && nested.isEmpty();
   }
 
-  /** The tokens of the oldest waits, nested ones first. */
+  /** Encodes the oldest waits for the next report, starting with those of nested calls. */
   List<String> tokens(long now) {
     Set<String> tokens = new LinkedHashSet<>();
     for (Wait wait : nested) {

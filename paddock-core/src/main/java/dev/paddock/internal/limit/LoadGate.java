@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bulkhead: how many loads run at once in this process, and in each of its caches. What finds no
- * place stands in line, first come first served among those whose cache has a place, and where the
- * line is full it is refused. Thread-safe.
+ * A bulkhead that limits the concurrent loads of this process and of each of its caches. Loads
+ * without a permit wait in a bounded FIFO queue, where those of a cache at its own limit are
+ * skipped. Thread-safe.
  */
 public final class LoadGate {
   public static final int NO_LIMIT = Integer.MAX_VALUE;
@@ -50,17 +50,17 @@ public final class LoadGate {
       this.mostQueuedHere = mostQueued;
     }
 
-    /** Whether the process has a limit over all caches. */
+    /** Returns whether the process has a limit over all caches. */
     public boolean hasProcessLimit() {
       return most != NO_LIMIT;
     }
 
-    /** Whether anything can ever have to wait. */
+    /** Returns whether the cache or the process has a limit. */
     public boolean isLimited() {
       return most != NO_LIMIT || mostHere != NO_LIMIT;
     }
 
-    /** Keeps one place, here and in the process, for loads that have a database connection. */
+    /** Reserves a permit of the cache and the process for loads that have a database connection. */
     public void reserve() {
       lock.lock();
       try {
@@ -78,17 +78,17 @@ public final class LoadGate {
       return running < most && runningHere < mostHere && (ticket.connected || !onlyReserve);
     }
 
-    /** Asks for a place for a load that has no database connection. */
+    /** Requests a permit for a load that has no database connection. */
     public @Nullable Ticket enter(Runnable onPlace) {
       return enter(false, onPlace);
     }
 
     /**
-     * Asks for a place.
+     * Requests a permit.
      *
-     * @param onPlace is called when a place has become free for one that stood in line; not before
-     *     this method has returned if that is asked for in a turn which {@code onPlace} needs
-     * @return the ticket, which is to be given back; null if the line is full
+     * @param onPlace runs when a queued request gets its permit, possibly before this method
+     *     returns
+     * @return a ticket that the caller must give back, or null if the queue is full
      */
     public @Nullable Ticket enter(boolean connected, Runnable onPlace) {
       Ticket ticket = new Ticket(this, onPlace);
@@ -114,7 +114,7 @@ public final class LoadGate {
       return ticket;
     }
 
-    /** A place beside the limits, for a load that another one waits for. */
+    /** Admits a load without counting it, because another load is waiting for it. */
     public Ticket enterBeside() {
       Ticket ticket = new Ticket(this, () -> {});
       ticket.state = State.FREE;
@@ -125,12 +125,11 @@ public final class LoadGate {
   private enum State {
     QUEUED,
     IN,
-    /** In without being counted. */
     FREE,
     OUT
   }
 
-  /** The right to run one load, or a place in the line for it. */
+  /** A request for a permit, either granted or queued. */
   public final class Ticket {
     private final Room room;
     private final Runnable onPlace;
@@ -156,7 +155,7 @@ public final class LoadGate {
       }
     }
 
-    /** Lets a queued load use the reserved place, because it now has a connection. */
+    /** Lets a queued load use the reserved permit, because it now has a connection. */
     public void connect() {
       List<Ticket> next = List.of();
       lock.lock();
@@ -171,13 +170,12 @@ public final class LoadGate {
       next.forEach(ticket -> ticket.onPlace.run());
     }
 
-    /** Whether the load may run. */
     public boolean isIn() {
       State now = state;
       return now == State.IN || now == State.FREE;
     }
 
-    /** Gives the place back, here or in the line. Idempotent. */
+    /** Returns the permit or leaves the queue. Idempotent. */
     public void leave() {
       if (state == State.FREE) {
         return;
@@ -215,19 +213,13 @@ public final class LoadGate {
     return admitted;
   }
 
-  /**
-   * Makes the limits of a cache.
-   *
-   * @param most how many of its loads run at once
-   * @param mostQueued how many of them stand in line
-   */
   public Room room(int most, int mostQueued) {
     return new Room(most, mostQueued);
   }
 
   /**
-   * Runs a task on the executor once it has a permit, which it must return; false if the queue is
-   * full.
+   * Runs a task on the executor once a permit is free. The task must run its argument to release
+   * the permit. Returns false if the queue is full.
    */
   public boolean submit(EngineContext engine, Consumer<Runnable> task) {
     CompletableFuture<Ticket> issued = new CompletableFuture<>();

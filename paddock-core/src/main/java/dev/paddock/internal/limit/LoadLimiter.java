@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
 public final class LoadLimiter {
   /** A call that waits for a load. */
   public interface Waiter {
-    /** Whether it has no value to serve meanwhile. */
+    /** Returns false for a refresh, which has a lower priority. */
     boolean needsValue();
 
-    /** Whether a loader has made it. */
+    /** Returns whether the call was made from inside a loader. */
     boolean isNested();
 
-    /** The permits of the loaders that wait for it. */
+    /** Returns the permits held by the loaders that made this call. */
     List<Permit> permits();
   }
 
@@ -74,7 +74,7 @@ public final class LoadLimiter {
 
   private final Set<Permit> reported = new LinkedHashSet<>();
 
-  /** By cache. Refreshes count separately, so that they can't fill the queue of callers. */
+  /** Queue lengths by cache. Refreshes count separately, so that they can't crowd out callers. */
   private final Map<String, AtomicInteger> foregroundLengths = new HashMap<>();
 
   private final Map<String, AtomicInteger> refreshLengths = new HashMap<>();
@@ -111,7 +111,7 @@ public final class LoadLimiter {
     return state;
   }
 
-  /** Joins the fleet, so that the fallback share is known before the first load. */
+  /** Registers this process, so that it knows its share for an outage before the first load. */
   void start() {
     execute(lease::reportSoon);
   }
@@ -154,7 +154,7 @@ public final class LoadLimiter {
         });
   }
 
-  /** Says that a command of another client to the same store got no reply. */
+  /** Checks for an outage, because the application's own Redis command got no reply. */
   public void suspectOutage() {
     execute(lease::suspectOutage);
   }
@@ -355,7 +355,7 @@ public final class LoadLimiter {
 
   private void report() {
     int wanted = running + foreground.size() + refreshes.size();
-    // Refreshes that keep callers out of maxConcurrentLoads are as urgent as those callers.
+    // Callers wait for the maxConcurrentLoads permits of refreshes, which makes those urgent too.
     int urgent =
         !parkedForeground.isEmpty()
             ? wanted
@@ -400,7 +400,10 @@ public final class LoadLimiter {
     }
   }
 
-  /** A load counts as waiting only once the store has said that no permit is free. */
+  /**
+   * Notifies requests that they are queued, or refuses them if the queue is full. This happens only
+   * after the store has had the chance to grant more permits.
+   */
   private void announce(Set<Permit> permits) {
     for (Permit permit : List.copyOf(permits)) {
       if (permit.connected && !permit.reserveAsked && reserve != null && reserve.isAsking()) {
@@ -453,7 +456,7 @@ public final class LoadLimiter {
         && permit.claims.stream().anyMatch(claim -> awaited.contains(how + claim.key));
   }
 
-  /** While a permit holder is blocked and the queue stands still, one nested load may run. */
+  /** Runs one nested load beyond the limit if the queue is stuck, to break a deadlock. */
   private void breakCycle() {
     long before = engine.env().nanoTime() - BlockedCalls.BLOCKED_NANOS;
     if (lastGrantNanos - before > 0 || (cycleBreaker != null && !cycleBreaker.released)) {

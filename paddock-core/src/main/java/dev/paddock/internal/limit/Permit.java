@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One loader call's request for a permit of a {@link LoadLimiter}, and then its use of it. Its
- * fields belong to the limiter's serialized tasks.
+ * A load's request for a permit of a {@link LoadLimiter}, and the permit once it is granted. Its
+ * fields are confined to the limiter's serialized tasks.
  */
 public final class Permit {
   public enum Outcome {
@@ -30,7 +30,7 @@ public final class Permit {
     REFUSED
   }
 
-  /** One key of the load, and who needs it. */
+  /** One key of the load, with the priority and the permits of the calls that wait for it. */
   public static final class Claim {
     final String key;
     final Set<Permit> lenders = new LinkedHashSet<>();
@@ -61,22 +61,22 @@ public final class Permit {
   boolean foreground;
   boolean nested;
 
-  /** Its load will run on a database connection that a waiting caller already holds. */
+  /** Whether the load will run on a database connection that a waiting caller already holds. */
   boolean connected;
 
-  /** Whether the store has answered a request for the reserved permit since it was queued. */
+  /** Whether the store has answered a request for the reserved permit since this load queued. */
   boolean reserveAsked;
 
-  /** It uses the reserved permit. */
+  /** Whether this is the permit reserved for loads with a database connection. */
   boolean reserved;
 
-  /** Waits for {@code maxConcurrentLoads} first. */
+  /** Whether the load is still waiting for its {@code maxConcurrentLoads} permit. */
   boolean parked;
 
-  /** The queue length that it counts towards, once it has to wait. */
+  /** The queue length to decrement when this request leaves the queue; null if not counted. */
   @Nullable AtomicInteger counted;
 
-  /** While it runs: the users of its permit, each borrowing from the one before. */
+  /** The nested loads that share this permit, outermost first; null unless it is granted. */
   @Nullable Deque<Permit> users;
 
   volatile boolean released;
@@ -95,7 +95,7 @@ public final class Permit {
     this.listener = listener;
   }
 
-  /** The users of the first of some permits that is not lent already. */
+  /** Returns the {@link #users} of the first permit that is not lent out, or null. */
   static @Nullable Deque<Permit> lendable(Collection<Permit> lenders) {
     for (Permit lender : lenders) {
       Deque<Permit> users = lender.users;
@@ -107,7 +107,7 @@ public final class Permit {
     return null;
   }
 
-  /** The permits of both lists that have not been released. */
+  /** Merges two lists, and drops released permits unless the second list is empty. */
   public static List<Permit> union(List<Permit> first, List<Permit> second) {
     if (second.isEmpty()) {
       return first;
@@ -118,7 +118,7 @@ public final class Permit {
     return List.copyOf(all);
   }
 
-  /** Keeps a future that never completes from taking the permit away from the fleet for good. */
+  /** Schedules the permit's release, in case an asynchronous load never completes. */
   public void expireIfForgotten(Duration maxLoadTime, CacheEvents events) {
     expiry =
         limiter.engine.schedule(

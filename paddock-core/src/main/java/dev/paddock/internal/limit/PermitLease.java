@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The permits that this process holds of one limit. One idempotent report acquires, renews and
  * returns them, and at most one report is in progress. Confined to the limiter's serialized tasks.
+ *
+ * <p>If processes disagree about the limit's size, the smallest applies. While the store is
+ * unreachable, this process falls back on its share: the size divided by the last known number of
+ * processes, and at least one. The share is one if the store has never answered.
  */
 final class PermitLease {
   /** How long after its last report a process counts when fallback shares are computed. */
@@ -75,7 +79,7 @@ final class PermitLease {
   private long joinedNanos;
   private int processes;
 
-  /** The count from before an idle period, during which other idle processes were forgotten too. */
+  /** The number of processes before an idle period, in which the store forgets idle processes. */
   private int formerProcesses;
 
   private @Nullable HintSubscription subscription;
@@ -84,11 +88,7 @@ final class PermitLease {
   private long subscribedNanos;
   private Environment.Timer timer = () -> {};
 
-  /**
-   * Creates a lease that holds nothing.
-   *
-   * @param isReserve whether it is for the limit's reserved permit, which has a record of its own
-   */
+  /** Creates an empty lease, for either the ordinary permits or the reserved one. */
   PermitLease(
       EngineContext engine,
       String cache,
@@ -102,7 +102,7 @@ final class PermitLease {
     this.limit = limit;
     this.isReserve = isReserve;
     this.size = isReserve ? 1 : limit.permits();
-    // Inside the braces, because ACLs allow pdk:limit:{*}. No name contains a slash.
+    // The suffix is inside the braces, because ACLs allow pdk:limit:{*}. No name has a slash.
     this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
@@ -111,7 +111,7 @@ final class PermitLease {
     this.reply = new PermitReply(0, size, 0, 0, false, false, List.of());
   }
 
-  /** Leaves one of the limit's permits to another lease. */
+  /** Shrinks this lease by the reserved permit, which has a lease of its own. */
   void setOneAside() {
     reserved = 1;
     size--;
@@ -120,12 +120,12 @@ final class PermitLease {
     allowed = fallback ? Math.min(allowed, fallbackShare()) : 0;
   }
 
-  /** Without the store, the reserved permit has to come out of this process's share. */
+  /** Returns whether the reserved permit is usable. In an outage it is part of the local share. */
   boolean leavesRoomFor(PermitLease reserve) {
     return !reserve.fallback || share() > 1;
   }
 
-  /** A load may start while fewer than this many run. */
+  /** Returns how many loads this process may run concurrently. */
   int allowed() {
     return fallback || isValid(answeredNanos) ? allowed : 0;
   }
@@ -138,7 +138,7 @@ final class PermitLease {
     return fallback || !reply.foregroundWaiting();
   }
 
-  /** Whether an answer is on its way that queued loads should wait for. */
+  /** Returns whether a report is in progress that may bring more permits. */
   boolean isAsking() {
     return inProgress && !fallback;
   }
@@ -175,7 +175,7 @@ final class PermitLease {
     due = true;
   }
 
-  /** Reports at once, and falls back without waiting for a timeout if the store stays silent. */
+  /** Reports immediately, and falls back on the local share unless the store replies promptly. */
   void suspectOutage() {
     if (fallback || suspected) {
       return;
@@ -209,7 +209,10 @@ final class PermitLease {
     }
   }
 
-  /** Unmet demand that the store knows about needs no new report: it sends a notification. */
+  /**
+   * Returns whether to report now. Known demand is not repeated, because the store sends a
+   * notification when permits become free.
+   */
   boolean needsReport(int running, int foreground, int wanted) {
     if (inProgress || unsupported || (engine.isClosed() && stopping.isEmpty())) {
       return false;
@@ -328,7 +331,7 @@ final class PermitLease {
     onAnswer.accept(answer.waits());
   }
 
-  /** One lost reply is not an outage: the permits are still valid, and the report is repeated. */
+  /** Retries a failed report once before falling back, because the permits are still valid. */
   private void onFailure(boolean lastTry) {
     failed = !isIdle();
     if (!lastTry) {
@@ -371,7 +374,10 @@ final class PermitLease {
             isIdle() ? MEMBERSHIP_NANOS : Math.max(0, nanos));
   }
 
-  /** Only members subscribe, because the store counts subscribers to notice a lost record. */
+  /**
+   * Subscribes to permit notifications. Only registered processes do, because the store counts
+   * subscribers to detect that it has lost the limit's record.
+   */
   private void subscribe() {
     long now = engine.env().nanoTime();
     if (subscription != null && subscriptionFailed && now - subscribedNanos >= RESUBSCRIBE_NANOS) {

@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 public final class WastedTime {
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The most that it remembers, so that a recovery shows soon. */
+  /** The cap on {@link #wasted}, so that a recovery is noticed quickly. */
   public static final int MAX_TIMEOUTS = 3;
 
-  /** For how many timeouts it lasts after the latest one, and if another outcome has followed. */
+  /** How long timeouts are remembered if no other load ends, as a multiple of the latest. */
   private static final int IDLE_TIMEOUTS = 10;
 
   private static final int RECOVERY_TIMEOUTS = 2;
@@ -30,7 +30,7 @@ public final class WastedTime {
   private volatile long latestNanos;
   private volatile int lastsTimeouts;
 
-  /** In timeouts, so that one long timeout does not count as several of the next, shorter kind. */
+  /** Counted in timeouts, so that one long timeout does not count as several short ones. */
   private volatile double wasted;
 
   public WastedTime(Environment env) {
@@ -56,7 +56,7 @@ public final class WastedTime {
     }
   }
 
-  /** Whether it amounts to about so many recent timeouts. */
+  /** Returns whether the wasted time is recent, and rounds to at least this many timeouts. */
   public boolean reaches(int timeouts) {
     return Math.round(wasted) >= timeouts && isRecent();
   }

@@ -3,7 +3,7 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * Limits on how many loads run at once, in one process and across the fleet.
+ * Limits on how many loads run concurrently, in one process and across the fleet.
  *
  * <p>{@code LoadGate} is the limit of one process. {@code LoadLimiter} queues loads for a {@code
  * Permit} of a fleet-wide limit, and {@code PermitLease} reports to Redis.

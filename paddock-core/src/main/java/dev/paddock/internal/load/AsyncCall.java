@@ -16,8 +16,8 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view of a caller that does not block. Its steps, and the dependents of its future, run on the
- * executor: never on a thread of the store's client or of a timer.
+ * A call that does not block. Its steps and its future's callbacks run on the executor, never on a
+ * thread of the store or of a timer.
  */
 public final class AsyncCall<K, V> extends Call<K, V> {
   private final Executor executor;
@@ -94,7 +94,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
     return false;
   }
 
-  /** The caller's own future of the value alone. Cancelling it makes the caller leave. */
+  /** Returns the future for the application. Cancelling it ends the call. */
   public CompletableFuture<@Nullable V> view() {
     CompletableFuture<@Nullable V> view = new CompletableFuture<>();
     CompletionStage<Lookup<V>> answered = future;

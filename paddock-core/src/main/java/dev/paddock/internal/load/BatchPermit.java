@@ -17,9 +17,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gets one permit for one call of a bulk loader. Keys can leave while it is queued. Thread-safe.
- */
+/** Gets the permit for one batch, whose keys can leave while it is queued. Thread-safe. */
 final class BatchPermit<K, V> {
   final Permit permit;
   private final Serial serial;
@@ -38,7 +36,7 @@ final class BatchPermit<K, V> {
             outcome -> serial.execute(() -> onPermit(outcome)));
   }
 
-  /** Null if the loads need no permit. */
+  /** Returns null if the loads need no permit. */
   static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
     List<Permit.Claim> claims = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {
@@ -49,7 +47,7 @@ final class BatchPermit<K, V> {
     return claims.isEmpty() ? null : new BatchPermit<>(cache, runs, claims);
   }
 
-  /** Passes on the loads that remain once the permit is granted, or once none of them needs it. */
+  /** Requests the permit. The callback gets the remaining loads once it is granted or unneeded. */
   void request(Consumer<Set<LoadRun<K, V>>> then) {
     serial.execute(
         () -> {

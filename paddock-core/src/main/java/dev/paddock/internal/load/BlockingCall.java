@@ -15,20 +15,16 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call whose thread waits at a mailbox and runs the steps that arrive there: so that a loader
- * runs on the thread that called, with its transaction, its MDC and its security context.
+ * A call whose thread waits at a mailbox and runs the steps that arrive there. A loader therefore
+ * runs on the calling thread, with its transaction, MDC and security context.
  *
- * <p>Made and awaited by one thread; all else may be called by any.
+ * <p>The thread that creates the call must await it. Any thread may answer it or send it a step.
  */
 public final class BlockingCall<K, V> extends Call<K, V> {
   /*
-   * The mailbox is a stack of steps, newest on top, that the caller's thread takes whole; CLOSED on
-   * it means that this thread has left and takes none any more. The outcome is set once, by whoever
-   * comes first: the answer, a failure, or the thread's own interrupt.
+   * The mailbox is a lock-free stack that the caller's thread empties in one step. The outcome is set once, by the first answer, failure or interrupt.
    *
-   * A step that was accepted is run or dropped, never forgotten: the thread closes the mailbox when it
-   * leaves, and drops what it finds there. A load that was handed over after the answer came goes to
-   * another caller that way.
+   * An accepted step is always either run or dropped: when the thread leaves, it sets the mailbox to CLOSED and drops the remaining steps. A dropped load passes to another caller.
    */
   private static final class Mail {
     static final Mail CLOSED = new Mail(() -> {}, null);
@@ -48,10 +44,10 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   private static final VarHandle OUTCOME = field("outcome", Object.class);
 
   private final Thread thread = Thread.currentThread();
-  private volatile @Nullable Mail mailbox; // through MAILBOX, too
+  private volatile @Nullable Mail mailbox; // Updated through MAILBOX.
 
-  /** A {@link Lookup}, or what {@link Failed}. */
-  private volatile @Nullable Object outcome; // through OUTCOME, too
+  /** A {@link Lookup} or a {@link Failed}; null until the call ends. Updated through OUTCOME. */
+  private volatile @Nullable Object outcome;
 
   private volatile boolean loaded;
 
@@ -97,7 +93,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   @Override
   public void answerHere(Lookup<V> value) {
-    // By this thread, which is awake.
+    // This is the caller's thread, so there is nobody to unpark.
     OUTCOME.compareAndSet(this, null, value);
   }
 
@@ -145,7 +141,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         LockSupport.park(this);
         if (Thread.interrupted()) {
           interrupted = true;
-          // Once the load is done only the store is waited for, and that is bounded.
+          // After its own load, the caller waits only for the store, which has a timeout.
           if (!loaded) {
             end(
                 new Failed(
@@ -155,7 +151,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         }
       }
     } catch (Error e) {
-      // A loader's: its flight knows already, and here it goes on to the caller.
+      // A loader's Error has already been reported to its flight.
       end(new Failed(e));
       throw e;
     } finally {
@@ -199,7 +195,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     }
   }
 
-  @SuppressWarnings("unchecked") // It is one or the other.
+  @SuppressWarnings("unchecked") // An outcome that is not Failed is a Lookup<V>.
   private Lookup<V> result() {
     Object how = outcome;
     if (how == null) {

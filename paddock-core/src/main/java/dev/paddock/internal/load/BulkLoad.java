@@ -31,26 +31,23 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the keys that may be loaded together before one bulk loader. To a flight it is the loader
- * of its key: an asynchronous one, whose load ends when the bulk loader has spoken of the key.
+ * Collects keys into batches for a bulk loader. Each key's flight sees it as an asynchronous
+ * loader, which completes when the bulk loader has a result for that key.
  */
 public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   /*
-   * Each key is expected, until it is known whether it may be loaded here now: then it is ready, or
-   * it is somebody else's, or it needs no load. Once no key is expected any more the bulk loader runs
-   * for those that are ready, at most `limit` at a time and one run after the other. Which key is
-   * whose never depends on a wait: so two batches that hold what the other one lacks both load and
-   * store what they hold, and only then have to wait.
+   * A key is "expected" until it turns out to be a hit, another caller's load, or "ready" to load here. Once no key is expected, the ready keys are loaded in batches, one batch at a time.
    *
-   * A key may become ready later, when whom it waited for has failed. It is loaded as soon as no run
-   * is under way, together with those that have become ready by then.
+   * A batch never waits for another holder's key. Two overlapping bulk reads therefore both load and store their own keys before they wait for each other.
    *
-   * User code, flights and the store are called outside of the lock.
+   * A key can become ready later, if the load that it waited for fails. It joins the next batch.
+   *
+   * User code, flights and the store are called outside the lock.
    */
 
-  /** Runs tasks in the context in which the bulk loader is to run. */
+  /** Runs the bulk loader on the caller's thread or on the executor. */
   public interface Context {
-    /** Runs a step there, later; false if nothing runs there any more. */
+    /** Schedules a step. Returns false if it is rejected. */
     boolean execute(Call.Step step);
   }
 
@@ -87,7 +84,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private final Runnable onIdle;
 
   private final ShortLock lock = new ShortLock();
-  // Under the lock.
+  // Guarded by the lock.
   private final Set<StoreKey> expected = new HashSet<>();
   private List<Part<K, V>> ready = new ArrayList<>();
   private boolean held;
@@ -97,11 +94,11 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private boolean left;
 
   /**
-   * Makes one that expects nothing yet.
+   * Creates an empty bulk load.
    *
    * @param caller the context to restore around the bulk loader
-   * @param onDecided runs when nothing is expected any more, before what is ready is loaded
-   * @param onIdle runs when there is nothing to load either; may be late
+   * @param onDecided runs when no key is expected any longer, before the ready keys are loaded
+   * @param onIdle runs when no key is expected, ready or loading, which may have changed by then
    */
   public BulkLoad(
       CacheParts<K, V> cache,
@@ -123,12 +120,11 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     this.onIdle = onIdle;
   }
 
-  /** Whether no thread is inside the bulk loader while it loads. */
   public boolean runsElsewhere() {
     return loader instanceof AsyncBulkLoader;
   }
 
-  /** Makes the calls that a task chains to a nested bulk read nested too. */
+  /** Wraps a task so that its cache calls can borrow the permits of the bulk read's caller. */
   public Runnable inCallerScope(Runnable task) {
     return () -> LoadStack.runWith(callerPermits, task);
   }
@@ -153,7 +149,6 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  /** Loads nothing until {@link #free}. */
   public void hold() {
     lock.lock();
     try {
@@ -173,7 +168,6 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     goOn();
   }
 
-  /** A key is not expected any more, if it was. */
   public void decided(StoreKey key) {
     boolean all;
     lock.lock();
@@ -188,10 +182,10 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  /** A key may be loaded here now. */
+  /** Adds a key to the next batch. */
   @Override
   public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> one) {
-    // The only one who makes contexts.
+    // LoadRun is the engine's only LoadContext.
     LoadRun<K, V> run = (LoadRun<K, V>) one;
     Part<K, V> part = new Part<>(run);
     boolean late;
@@ -218,7 +212,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     return part.result;
   }
 
-  /** Loads nothing any more: what is not in the hands of the bulk loader goes to others. */
+  /** Stops loading. Keys whose batch has not started pass to other callers. */
   public void leave() {
     List<Part<K, V>> given;
     lock.lock();
@@ -310,7 +304,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     for (Part<K, V> part : parts) {
       Part<K, V> equal = byKey.putIfAbsent(part.run.key(), part);
       if (equal != null) {
-        // Two keys in the store and one to the loader, by the format of the keys.
+        // The key format has mapped equal keys to different store keys.
         var unused = equal.result.whenComplete(part::end);
       }
     }
@@ -346,7 +340,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
         error -> loaded(byKey, null, error, overdue, number, permits));
   }
 
-  /** Null where the environment is closed, and nothing waits for the next run. */
+  /** Lets the next batch start after {@code maxLoadTime}. Returns null if the engine is closed. */
   private Environment.@Nullable Timer limitRun(long number) {
     try {
       return env.schedule(() -> ended(number), maxLoadTime.toNanos());
@@ -355,7 +349,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  /** On the thread where the bulk loader ended, in whose context the values are encoded. */
+  /** Completes each key's load, which encodes its value on the current thread. */
   private void loaded(
       Map<K, Part<K, V>> byKey,
       @Nullable Map<? extends K, ? extends @Nullable V> values,
@@ -407,7 +401,6 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  /** The keys of one run, as its loader sees them. */
   private record Parts<K, V>(Map<K, Part<K, V>> byKey) implements BulkContext<K, V> {
     private Part<K, V> part(K key) {
       Part<K, V> part = byKey.get(key);

@@ -78,7 +78,7 @@ public record CacheParts<K, V>(
         limiter);
   }
 
-  /** The artifact for adopted caches leaves it out. */
+  /** Checks for Caffeine, which the artifact for adopted caches does not include. */
   private static void requireCaffeine(String cache) {
     try {
       Class.forName("com.github.benmanes.caffeine.cache.Caffeine");
@@ -91,7 +91,7 @@ public record CacheParts<K, V>(
     }
   }
 
-  /** Whether a caller must be able to leave its own load, which therefore runs on the executor. */
+  /** Returns whether loaders run on the executor, so that their callers can time out. */
   public boolean loadsOnExecutor() {
     return config.softLoadTimeout() != null || config.hardLoadTimeout() != null;
   }

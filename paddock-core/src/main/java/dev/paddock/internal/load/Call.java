@@ -21,28 +21,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One caller's view of its own call: what it asked for, and how to reach it. Whatever happens to
- * one caller (an answer, a time-out, an interrupt) touches no other.
+ * One caller's read of one key. Its answer, timeout or interrupt affects no other caller.
  *
- * <p>The caller's own code and decoding run in its <em>context</em>: its thread if it blocks, the
- * executor if it does not.
+ * <p>Loaders, fallbacks and decoding run in the caller's <em>context</em>: its own thread if it
+ * blocks, and otherwise the executor.
  */
 public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   public final K key;
   public final StoreKey storeKey;
 
-  /** Null for a caller that only looks. */
+  /** Null for a lookup, which never loads. */
   public final @Nullable Loader<K, V> loader;
 
   public final CallOptions<K, V> options;
   public final long startNanos;
   private final Claimant claimant;
 
-  /** Was made by {@code refresh}. */
+  /** Whether this is a call of {@code Cache.refresh}. */
   final boolean refresh;
 
-  /** Made by a loader, on the thread where that runs. */
+  /** Whether the call was made from inside a loader. */
   public final boolean nested = LoadStack.isLoading();
 
   /** The fleet-wide permits of the loaders that made this call. */
@@ -50,17 +49,15 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   public final NextAttempt next;
 
-  // Where the call comes from.
   private CallerContext context = CallerContext.NONE;
   private boolean fromBatch;
   private boolean direct;
 
-  // The stored values that it may use.
   private @Nullable StoredEntry passedTagCheck;
   private @Nullable StoredEntry staleFallback;
   private boolean refreshing;
 
-  // Its waits. The first two are created on demand, because a hit needs neither.
+  // The history and the timers are created on demand, because a hit needs neither.
   private @Nullable WaitHistory history;
   private Callers.@Nullable Clocks clocks;
   private @Nullable Runnable keyWait;
@@ -72,16 +69,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** The near cache's stamp from before the first read. Written by {@code ReadPath}. */
   public long nearStamp;
 
-  /** Whether it has been counted as a miss. Written by {@code ReadPath}. */
+  /** Whether the call has been counted as a miss. Written by {@code ReadPath}. */
   public volatile boolean missed;
 
-  /** Whether it has waited for a load or a permit. Written by {@link Callers}. */
+  /** Whether the call has waited for a load or a permit. Written by {@link Callers}. */
   public volatile boolean waited;
 
   /** Ends the wait of a caller that has left, from any thread. Written by {@link Callers}. */
   volatile @Nullable Runnable onLeft;
 
-  /** Whether its loader has been chosen to run. Written by {@link LoadAttempt}. */
+  /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
   volatile boolean loads;
 
   public Call(
@@ -105,9 +102,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
             : nested ? LoadStack.permits() : List.of();
   }
 
-  /** Notes that it gets a fresh value. Returns false if that is a hit, not an avoided load. */
+  /** Reports an avoided load if the call has missed or waited. Returns false for a plain hit. */
   public boolean reportShare(CacheEvents events) {
-    // The caller of a claim has reported its own read, and may have no use for the value.
+    // A ClaimCall's caller reports its own events, because it may still reject the value.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
       events.loadAvoided(storeKey, waited);
@@ -119,17 +116,17 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return claimant;
   }
 
-  /** Whether it is a call of an annotated method or a cache-aside, not of the plain cache. */
+  /** Returns whether an annotated method or a cache-aside made the call, not a plain cache. */
   boolean isDescribed() {
     return loader instanceof Claimant.Source;
   }
 
-  /** When the application's call began, which may have made earlier attempts. */
+  /** Returns when the application's call began, including any earlier attempts. */
   long firstStartNanos() {
     return startNanos - claimant.waitedNanos();
   }
 
-  /** What is restored around the loader when that runs on the executor. */
+  /** Returns the context to restore around a loader that runs on the executor. */
   CallerContext context() {
     return context;
   }
@@ -145,17 +142,14 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /**
-   * Whether the cache's own bulk loader made it. It loads instead of waiting, because the other
-   * batch may be waiting for this one.
+   * Returns whether the cache's own bulk loader made the call. Such a call loads instead of
+   * waiting, because two batches could otherwise wait for each other.
    */
   boolean isFromBatch() {
     return fromBatch;
   }
 
-  /**
-   * Whether it runs its loader without the cache, because its key is in a batch that it cannot wait
-   * for.
-   */
+  /** Returns whether the call bypasses the cache, because waiting for its key could deadlock. */
   public boolean isDirect() {
     return direct;
   }
@@ -185,16 +179,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     /** Called instead of {@link #run} if the caller left before it could run. */
     default void dropped() {}
 
-    /** Whether the caller gets an answer even if {@link #run} throws. */
+    /** Returns whether the caller gets an answer even if {@link #run} throws. */
     default boolean reportsFailure() {
       return false;
     }
   }
 
-  /** Runs a step in the caller's context, later; false if the caller has left. */
+  /** Schedules a step in the caller's context. Returns false if the caller has left. */
   public abstract boolean execute(Step step);
 
-  /** Answers with a value, an absence, or nothing; ignored if the caller has its answer already. */
+  /** Completes the call, unless it has already ended. */
   public abstract void answer(Lookup<V> result);
 
   /** As {@link #answer}, for a step that runs in the caller's context already. */
@@ -202,44 +196,40 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     answer(result);
   }
 
-  /** Answers with a failure; ignored if the caller has its answer already. */
+  /** Fails the call, unless it has already ended. */
   public abstract void fail(Throwable failure);
 
-  /**
-   * The load that ran in this caller's context is done: from here on it only waits for the store.
-   */
+  /** Called when this caller's own loader has returned, and only storing the value remains. */
   public abstract void loadDone();
 
-  /** Somebody else is loading, and from now on the caller waits; called in the flight's turn. */
+  /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */
   public void waits() {}
 
-  /** Ends a claim for a refresh that the store has not granted, or has failed to answer. */
+  /** Called when the call ends without the lease. The reply is null if the store gave none. */
   void notGranted(@Nullable AcquireReply reply) {}
 
-  /**
-   * Offers the failure of another load as it is. False if the caller takes it only in an exception.
-   */
+  /** Fails the call with another load's original exception. Returns false if unsupported. */
   boolean takesFailure(Claim.Failure failure) {
     return false;
   }
 
-  /** Offers the caller to start its own load itself. False if the engine has to do that. */
+  /** Asks the caller to start a load of its own. Returns false if the engine must start it. */
   boolean returnsAlone() {
     return false;
   }
 
-  /** Loads the key after this caller has had its stale value; called once a load is wanted. */
+  /** Returns the loader that refreshes the key after this caller has left. Call it only to load. */
   public @Nullable Loader<K, V> backgroundLoader() {
     return loader;
   }
 
-  /** Whether the caller has left or has its answer. */
+  /** Returns whether the caller has left or has its answer. */
   public abstract boolean isGone();
 
-  /** Whether a load in this caller's context blocks the caller itself. */
+  /** Returns whether a load in this caller's context blocks the caller itself. */
   public abstract boolean blocks();
 
-  /** The entry that has passed the tag check for this call. */
+  /** Returns the entry that has passed the tag check for this call. */
   public @Nullable StoredEntry passedTagCheck() {
     return passedTagCheck;
   }
@@ -248,7 +238,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     passedTagCheck = entry;
   }
 
-  /** The value from the call's latest read that serves it if its load fails or takes too long. */
+  /** Returns the stale value to serve if the load fails or takes too long. */
   @Nullable StoredEntry staleFallback() {
     return staleFallback;
   }
@@ -257,12 +247,12 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     staleFallback = null;
   }
 
-  /** Whether it has a usable old value, and runs the refresh if it gets the lease. */
+  /** Returns whether the caller has a usable value, and refreshes it if it gets the lease. */
   boolean isRefreshing() {
     return refreshing;
   }
 
-  /** The old value is null for a claim, whose caller has it. */
+  /** Marks the call as a refresh. A {@link ClaimCall} passes null, as its caller has the value. */
   void startRefreshing(@Nullable StoredEntry oldValue) {
     refreshing = true;
     staleFallback = oldValue;
@@ -272,7 +262,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return policy.isGood(storeKey, entry, startNanos, hasPassed(entry));
   }
 
-  /** A check holds for the whole call, even if a later command returns the same value again. */
+  /** Returns whether this call has already checked the tags of an equivalent entry. */
   private boolean hasPassed(StoredEntry entry) {
     StoredEntry passed = passedTagCheck;
     return passed != null
@@ -281,7 +271,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         && passed.markerVersions().equals(entry.markerVersions());
   }
 
-  /** Whether an entry that is due for a refresh answers this call immediately. */
+  /** Returns whether an entry that is due for a refresh answers this call immediately. */
   public boolean acceptsStale(EntryPolicy<V> policy, StoredEntry entry) {
     return accepts(policy, entry, policy.inStaleWindow(storeKey, entry, options));
   }
@@ -300,12 +290,11 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         && canUse(policy, entry);
   }
 
-  /** The context to restore around a loader that runs as a step of this call. */
+  /** Returns the context to restore around a loader that runs as a step of this call. */
   CallerContext stepContext() {
     return blocks() ? CallerContext.NONE : context;
   }
 
-  /** Whether its load goes before refreshes. */
   @Override
   public boolean needsValue() {
     return !refresh && !refreshing;
@@ -334,7 +323,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     }
   }
 
-  /** Tells the limits whose permits it holds that it waits for a cache outside them. */
+  /** Reports this wait to the other load limits whose permits the enclosing loaders hold. */
   void blockOtherLimits(@Nullable LoadLimiter own) {
     if (!permits.isEmpty()) {
       otherWaits =

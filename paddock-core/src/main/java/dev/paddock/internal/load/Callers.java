@@ -20,11 +20,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The callers that share a flight: those that were there when the last command was sent or before
- * the load began ({@link #covered}), and those that came after ({@link #late}). Keeps how long each
- * has waited, and wakes each when its {@code maxWait} is over.
+ * The callers that share a flight, and their timeouts. Confined to the flight's serialized tasks.
  *
- * <p>Touched only in the turns of the flight it belongs to.
+ * <p>A caller is <em>covered</em> if it arrived before the latest lease request or load began, so
+ * the result is new enough for it. Any other caller is <em>late</em>.
  */
 final class Callers<K, V> {
   private static final long NOT_WAITING = Long.MIN_VALUE;
@@ -48,12 +47,6 @@ final class Callers<K, V> {
   private final Set<Call<K, V>> covered = new LinkedHashSet<>();
   private final Set<Call<K, V>> late = new LinkedHashSet<>();
 
-  /**
-   * Makes an empty set.
-   *
-   * @param turn runs a task in a turn of the flight
-   * @param onMaxWait takes a caller, which has been removed, whose time is over; called in a turn
-   */
   Callers(
       CacheParts<K, V> parts,
       WaitCounter waits,
@@ -72,7 +65,7 @@ final class Callers<K, V> {
     late.add(call);
   }
 
-  /** From now on what is sent or loaded is younger than all calls made so far. */
+  /** Marks all callers as covered, just before a request is sent or a load begins. */
   void coverAll() {
     covered.addAll(late);
     late.clear();
@@ -90,17 +83,15 @@ final class Callers<K, V> {
     return covered.isEmpty() && late.isEmpty();
   }
 
-  /** A copy, in the order of arrival. */
   List<Call<K, V>> covered() {
     return List.copyOf(covered);
   }
 
-  /** A copy, in the order of arrival. */
   List<Call<K, V>> late() {
     return List.copyOf(late);
   }
 
-  /** A copy of all, in the order of arrival. */
+  /** Returns a mutable copy, with the covered callers first. */
   List<Call<K, V>> all() {
     List<Call<K, V>> all = new ArrayList<>(covered.size() + late.size());
     covered.forEach(all::add);
@@ -112,7 +103,7 @@ final class Callers<K, V> {
     return covered.contains(call);
   }
 
-  /** The key's holder may be queued for the fleet-wide limit, and must learn who waits for it. */
+  /** Reports the waiters to the load limit, because the lease holder may be queued for a permit. */
   void awaitHolder() {
     if (limiter != null) {
       all().forEach(this::awaitHolder);
@@ -134,7 +125,7 @@ final class Callers<K, V> {
     late.clear();
   }
 
-  /** Forgets callers that have left by themselves. */
+  /** Removes the callers that were cancelled, interrupted or answered elsewhere. */
   void prune() {
     for (Call<K, V> call : all()) {
       if (call.isGone()) {
@@ -144,7 +135,6 @@ final class Callers<K, V> {
     }
   }
 
-  /** Starts the clocks of those who wait for the load of another, all but the one that loads. */
   void startWaits(@Nullable Call<K, V> leader) {
     for (Call<K, V> call : all()) {
       if (call != leader) {
@@ -153,9 +143,7 @@ final class Callers<K, V> {
     }
   }
 
-  /**
-   * Starts a caller's clock, unless it runs. Its {@code maxWait} counts from the start of its call.
-   */
+  /** Starts a caller's wait, unless it is waiting. {@code maxWait} counts from the call's start. */
   void startWait(Call<K, V> call) {
     Clocks clocks = call.clocks();
     if (clocks.waitingSinceNanos != NOT_WAITING) {
@@ -178,16 +166,15 @@ final class Callers<K, V> {
             ? 0
             : call.options.maxWait().toNanos()
                 - (now - call.firstStartNanos() - clocks.queuedNanos);
-    // Even with no time left in a turn of its own: nobody is removed while a list is gone through.
+    // Use the timer even if no time is left, so that no caller is removed during an iteration.
     clocks.maxWait = timer.start(() -> expire(call), left);
   }
 
-  /** The time spent waiting for a loader thread does not count towards {@code maxWait}. */
+  /** Returns the time spent waiting for a loader thread does not count towards {@code maxWait}. */
   void onAdmitted() {
     all().forEach(call -> call.clocks().queuedNanos = engine.env().nanoTime() - call.startNanos);
   }
 
-  /** Whether somebody has waited for at least half of its {@code maxWait}. */
   boolean someHasWaitedHalf() {
     long now = engine.env().nanoTime();
     return all().stream()
@@ -207,10 +194,7 @@ final class Callers<K, V> {
     }
   }
 
-  /**
-   * Starts the clock of a load time-out: after that time the caller leaves, if it is still there. A
-   * caller has one at a time.
-   */
+  /** Starts a caller's load timeout, replacing any earlier one. */
   void startLoadTimer(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
     cancelLoadTimer(call);
     call.clocks().loadTimer = schedule(call, nanos, onTimeout);
@@ -238,7 +222,7 @@ final class Callers<K, V> {
     }
   }
 
-  /** Stops a caller's clocks. */
+  /** Cancels a caller's timers, and reports the end of its wait. */
   void endWait(Call<K, V> call, WaitEnd end) {
     Clocks clocks = call.clocks();
     call.unblock();

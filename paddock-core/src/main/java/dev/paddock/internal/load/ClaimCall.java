@@ -16,12 +16,9 @@ import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The call behind a {@link Claim}. It runs no user code, so its steps run where they arise, and it
- * needs no thread of its own.
- */
+/** The call behind a {@link Claim}. Its steps contain no user code, so they run inline. */
 public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
-  /** Takes a loader's place: it hands the run to the caller, who ends it through its grant. */
+  /** A stand-in loader that hands the load to the caller as a {@link GrantedLoad}. */
   record Handover<K, V>(
       CompletableFuture<Answer> answer, boolean blocking, Claimant claimant, GrantObserver observer)
       implements Loader<K, V>, Claimant.Source {
@@ -84,7 +81,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return true;
   }
 
-  /** Its caller sends the next claim, so that those of a herd are not sent in turn. */
+  /** Lets each caller send its own next claim, so that many waiters send theirs concurrently. */
   @Override
   boolean returnsAlone() {
     notGranted(null);

@@ -21,20 +21,16 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings keys that are loaded for unrelated callers at about the same time before one call of a
- * bulk loader. To a flight it is the loader of its key; the flight has the key's lease by then.
+ * Batches the loads of unrelated callers that arrive within {@code bulkWindow}. Each key's flight
+ * uses it as its loader, after acquiring the lease.
  */
 public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
   /*
-   * The first key opens a batch, and the window begins. The batch closes when the window is over, or
-   * when it is full, and is loaded; the next key opens another one. So one slow load never holds up the
-   * keys that come after it.
+   * The first key opens a batch, which is loaded when it is full or its window ends. The next key opens another batch, so a slow load never holds up later keys.
    *
-   * A key that is in the open batch already closes it too: that load was begun before an invalidation,
-   * this one after it, and each has its own answer.
+   * A duplicate key also closes the batch. An invalidation came between the two loads, so they must not share a result.
    */
 
-  /** Those that are to be loaded together. */
   private final class Batch {
     final Set<StoreKey> keys = new HashSet<>();
     final BulkLoad<K, V> load =
@@ -45,7 +41,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
             step -> engine.execute(step::run),
             () -> {},
             () -> {});
-    // Both under the lock.
+    // Guarded by the lock.
     Environment.@Nullable Timer timer;
     boolean closed;
 
@@ -60,7 +56,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
   private final BulkLoader<K, V> loader;
   private final ShortLock lock = new ShortLock();
 
-  /** Under the lock; null if none is open. */
+  /** The batch that is collecting keys, if any. Guarded by the lock. */
   private @Nullable Batch open;
 
   public CoalescedLoads(CacheParts<K, V> cache, BulkLoader<K, V> loader) {
@@ -72,7 +68,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
 
   @Override
   public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context) {
-    // The only one who makes contexts.
+    // LoadRun is the engine's only LoadContext.
     StoreKey storeKey = ((LoadRun<K, V>) context).storeKey();
     Batch before = null;
     Batch mine;
@@ -89,7 +85,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       first = current == null;
       mine = current == null ? new Batch() : current;
       mine.keys.add(storeKey);
-      // Held, so nothing is loaded yet, and nobody's code runs.
+      // The batch is paused, so no user code runs under the lock.
       value = mine.load.loadAsync(key, context);
       full = mine.keys.size() >= config.maxBulkSize();
       open = full ? null : mine;
@@ -147,14 +143,14 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       timer.cancel();
     }
     if (engine.isClosed()) {
-      // Its callers have been told, and nobody else is served by it.
+      // Closing has already failed the batch's callers.
       batch.load.leave();
     } else {
       batch.load.free();
     }
   }
 
-  /** Loads one key on the current thread, where a cycle of nested loads can be detected. */
+  /** Returns a loader that runs on the current thread, where recursive loads can be detected. */
   Loader<K, V> inline() {
     return new BulkLoad<>(
         cache,

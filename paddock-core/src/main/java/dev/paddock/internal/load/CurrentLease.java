@@ -25,12 +25,12 @@ final class CurrentLease {
     lease = granted;
   }
 
-  /** The lease to fill under, whether owned or borrowed. */
+  /** Returns the lease, whether owned or borrowed. */
   @Nullable FillLease get() {
     return lease;
   }
 
-  /** The lease, unless it is borrowed. */
+  /** Returns the lease, or null if it is borrowed. */
   @Nullable FillLease owned() {
     FillLease held = lease;
     return held == null || held.borrowed ? null : held;

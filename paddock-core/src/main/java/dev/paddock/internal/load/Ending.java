@@ -5,15 +5,16 @@
 package dev.paddock.internal.load;
 
 /**
- * How a load has ended without a value to store. Its release adds {@link #weight} to the tally in
- * the store, from which waiters in other processes count each kind.
+ * The ways in which a load can end without a value to store. Releasing its lease adds {@link
+ * #weight} to a counter in the store, the <em>tally</em>, from which waiters in other processes
+ * learn how many loads ended in each way.
  */
 enum Ending {
-  /** Its result was vetoed, or was a null that is not cached. */
+  /** Returns the result was excluded from caching, or was a null that is not cached. */
   UNSTORED(1),
-  /** It failed in a way that may be its caller's own. */
+  /** Returns the load failed, possibly for a reason specific to its caller. */
   FAILED(100_000L),
-  /** It timed out or found its source unavailable; see {@link Failures}. */
+  /** Returns the load timed out or found its source unavailable; see {@link Failures}. */
   OVERLOADED(100_000L * 100_000L);
 
   final long weight;
@@ -22,7 +23,7 @@ enum Ending {
     this.weight = weight;
   }
 
-  /** How many loads have ended this way while a tally grew by the given amount. */
+  /** Returns how many loads ended this way, given the tally's increase. */
   long countIn(long amount) {
     return amount / weight % FAILED.weight;
   }

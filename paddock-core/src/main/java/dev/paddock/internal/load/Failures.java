@@ -11,9 +11,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a failure of the source from one that may belong to its caller. It goes by type and code,
- * never by message or duration, because callers may get an overload's exception in place of their
- * own outcome. Types are named, because core depends on none of their libraries.
+ * Distinguishes an overloaded source from a failure that may be specific to one caller. It goes by
+ * type and code, never by message or duration, because callers may get an overload's exception in
+ * place of their own outcome. Types are matched by name, because core depends on none of their
+ * libraries.
  *
  * <p>This runs in serialized tasks, so it calls only getters of the JDK and of those libraries. The
  * Spring module's runtime hints list the types whose getters it calls by reflection.
@@ -30,10 +31,7 @@ public final class Failures {
   private static final String WEB_CLIENT =
       "org.springframework.web.reactive.function.client.WebClientResponseException";
 
-  /**
-   * A failure counts if one of its causes matches a rule that counts, and none matches one that
-   * doesn't.
-   */
+  /** A failure is an overload if its causes match a counting rule and no excluding rule. */
   private static final List<Rule> RULES =
       List.of(
           // Any client
@@ -122,9 +120,9 @@ public final class Failures {
   }
 
   /**
-   * Whether a load has timed out or found its source unavailable.
+   * Returns whether a load has timed out or found its source unavailable.
    *
-   * @param added the application's own types for that
+   * @param added further exception types that the application counts as an overload
    */
   public static boolean isOverload(Throwable failure, List<Class<? extends Throwable>> added) {
     return classify(failure, added).overload();
@@ -155,7 +153,7 @@ public final class Failures {
     return new Rule(true, cause -> typeOf(cause, type::equals) != null && condition.test(cause));
   }
 
-  /** Takes a state with the vendor's code, since a code alone means something else to another. */
+  /** Matches an SQL state together with an error code, because codes differ between vendors. */
   private static Rule countsSql(String state, Integer code) {
     return new Rule(
         true,
@@ -183,8 +181,9 @@ public final class Failures {
   }
 
   /**
-   * DBCP2 has no type for its timeout. The cause has one that applications throw too, so it counts
-   * only if the pool has created it. Tomcat has a copy of that pool in another package.
+   * Recognizes DBCP2's timeout, which has no type of its own. Applications also throw {@code
+   * NoSuchElementException}, so the pool must have created it. Tomcat has a repackaged copy of that
+   * pool.
    */
   private static boolean isFromCommonsPool(Throwable failure) {
     Throwable cause = failure.getCause();
@@ -204,8 +203,9 @@ public final class Failures {
   }
 
   /**
-   * A pool may close a connection after a timeout. JPA's rollback then fails, and Spring drops the
-   * timeout, so only the closed connection is left to go by. HikariCP gives that no SQL state.
+   * Recognizes a timeout that a failed JPA rollback has hidden. HikariCP closes a connection after
+   * a timeout, so the rollback fails without an SQL state, and Spring drops the original exception.
+   * Other broken connections match too, which is safe because they are not specific to a caller.
    */
   private static boolean hasLostItsConnection(Throwable failure) {
     Throwable cause = failure.getCause();
@@ -213,8 +213,8 @@ public final class Failures {
   }
 
   /**
-   * HikariCP's timeout has this type, with the cause and state of its last failure to connect, if
-   * any. MariaDB's driver also uses it for a statement's error, such as a procedure's SIGNAL.
+   * Recognizes HikariCP's timeout, which carries the cause and state of its last failure to
+   * connect, if any. MariaDB's driver uses the same type for statement errors, such as a SIGNAL.
    */
   private static boolean gotNoConnection(Throwable failure) {
     return failure.getCause() != null || isAboutTheConnection(failure);

@@ -19,23 +19,21 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fill lease that was granted to this process: until when it is surely valid, its renewal, and
- * who wants to know of its loss.
+ * A lease that lets this process load and store one key. It renews itself and reports its loss.
  *
- * <p>The end of validity is counted from <em>before</em> the request was sent, by the monotonic
- * clock, so the store never frees the lease earlier than this process believes. Losing it is told a
- * margin before that end (a tenth of the lease, 100 ms at most). Renewal goes on, at each third of
- * the lease, until the store says that the lease is another's or gone, or the lease is ended here:
- * an extension that failed, or came late, is no proof of loss.
+ * <p>Its expiry is measured on the monotonic clock from <em>before</em> the request was sent, so it
+ * never ends in the store earlier than here. The loss is reported slightly early, by a tenth of the
+ * lease and at most 100 ms. A failed or late renewal does not prove a loss, so renewal continues at
+ * every third of the lease until the store refuses it or {@link #end} is called.
  */
 final class FillLease {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private enum State {
     HELD,
-    /** Told as lost, because it has run out as far as this process can know. */
+    /** Reported as lost by the local clock. Renewal continues. */
     LAPSED,
-    /** Lost for certain. */
+    /** The store has confirmed the loss. */
     LOST,
     /** Given up here: filled, released or abandoned. Terminal. */
     ENDED
@@ -51,7 +49,7 @@ final class FillLease {
   private final long sentNanos;
   private final long marginNanos;
 
-  /** Until the first renewal; 0 for none. */
+  /** The delay before the first renewal; 0 if renewal is off. */
   private final long firstRenewalNanos;
 
   final String owner;
@@ -59,14 +57,14 @@ final class FillLease {
   final long seq;
   final AcquireReply.Reason reason;
 
-  /** Whether it only permits a fill. Another load holds, renews and releases the lease. */
+  /** Whether the lease belongs to another load, which renews and releases it. */
   final boolean borrowed;
 
   private final ShortLock lock = new ShortLock();
   private final List<Runnable> onLost = new ArrayList<>();
   private State state = State.HELD;
 
-  /** Renewed and watched; stays false for the degraded load, which has no lease of its own. */
+  /** Whether {@link #start} was called, which it never is for a borrowed lease. */
   private boolean started;
 
   private long validUntilNanos;
@@ -106,7 +104,7 @@ final class FillLease {
     this.validUntilNanos = sentNanos + leaseMillis * 1_000_000L;
   }
 
-  /** Starts renewal and the watch for the end of validity. */
+  /** Starts the renewal and expiry timers. */
   void start() {
     lock.lock();
     try {
@@ -189,7 +187,7 @@ final class FillLease {
           renewed = true;
           renewals++;
           long until = sentNanos + leaseMillis * 1_000_000L;
-          // An overtaken reply must not move the end back.
+          // A reply that arrives out of order must not shorten the lease.
           if (until - validUntilNanos > 0) {
             validUntilNanos = until;
           }
@@ -232,7 +230,7 @@ final class FillLease {
     }
   }
 
-  /** Whether the lease may be another's by now. From the clock, so right after a pause as well. */
+  /** Returns whether the lease may be lost. It reads the clock, since timers lag after a pause. */
   boolean isLost() {
     lock.lock();
     try {
@@ -242,7 +240,7 @@ final class FillLease {
     }
   }
 
-  /** Runs a callback on the executor when the lease is lost; at once if it is. */
+  /** Runs a callback on the executor when the lease is lost, or now if it already is. */
   void onLost(Runnable callback) {
     lock.lock();
     try {
@@ -259,7 +257,6 @@ final class FillLease {
     runCallback(callback);
   }
 
-  /** How long it is valid yet. */
   long leftNanos() {
     lock.lock();
     try {
@@ -269,7 +266,6 @@ final class FillLease {
     }
   }
 
-  /** How often it has been extended. */
   int renewals() {
     lock.lock();
     try {
@@ -279,7 +275,7 @@ final class FillLease {
     }
   }
 
-  /** Whether it ran out at some time, as far as this process could know. */
+  /** Returns whether the lease ever expired by the local clock. */
   boolean ranOut() {
     lock.lock();
     try {
@@ -289,12 +285,11 @@ final class FillLease {
     }
   }
 
-  /** How long it lasts from each grant and extension. */
   long leaseMillis() {
     return leaseMillis;
   }
 
-  /** Stops renewing and watching. Idempotent; nothing is sent any more afterwards. */
+  /** Stops the timers, without releasing the lease in the store. Idempotent. */
   void end() {
     boolean told;
     long now;
@@ -305,7 +300,7 @@ final class FillLease {
       now = env.nanoTime();
       margin = validUntilNanos - now;
       if (state == State.LOST) {
-        // It is another's or gone, whatever the clock says.
+        // The store has confirmed the loss, so no time was left.
         margin = Math.min(margin, 0);
       }
       state = State.ENDED;

@@ -30,7 +30,7 @@ final class FillWriter {
   private final Gateway gateway;
   private final LeaseSizing leases;
 
-  /** The owner of each key's latest release that adds to the tally and is not answered yet. */
+  /** For each key, the owner of the latest unanswered release that reports an {@link Ending}. */
   private final Map<StoreKey, String> tallying = new ConcurrentHashMap<>();
 
   FillWriter(CacheParts<?, ?> cache, LeaseSizing leases) {
@@ -40,12 +40,12 @@ final class FillWriter {
     this.leases = leases;
   }
 
-  /** How long the record of a lease of that length is kept. */
+  /** Returns how long the store keeps a lease's record, so that it can check a late fill. */
   static long graceMillis(long leaseMillis) {
     return Math.max(10 * leaseMillis, MIN_GRACE_MILLIS);
   }
 
-  /** Whether an outcome proves that the key was not invalidated since the lease was granted. */
+  /** Returns whether an outcome proves that the key was not invalidated during the load. */
   static boolean isProof(@Nullable FillOutcome outcome) {
     return outcome == FillOutcome.STORED
         || outcome == FillOutcome.STORED_LATE
@@ -82,7 +82,8 @@ final class FillWriter {
   private void fill(
       FillRequest request, boolean owned, Consumer<@Nullable FillOutcome> then, int retries) {
     StoreKey key = request.key();
-    // Other clients delete an adopted key without revoking its lease. A retry would undo that.
+    // Other clients delete an adopted key without revoking its lease, and a retry could restore the
+    // deleted value.
     boolean adopted = cache.config().keyFormat() instanceof RawValues;
     gateway.ask(
         cache.config().name(),
@@ -105,7 +106,7 @@ final class FillWriter {
         null);
   }
 
-  /** Spends the retries that a fill has left on its release, so that nobody waits for the lease. */
+  /** Releases the lease after a failed fill, using the fill's remaining retries. */
   private void abandon(FillRequest request, int retries) {
     var unused =
         release(request.key(), request.owner(), 0)
@@ -140,7 +141,7 @@ final class FillWriter {
     return tallying.containsKey(key);
   }
 
-  /** Releases the lease of a load that goes on, and whose fill is still to count. */
+  /** Releases the lease of a running load, whose value can still be stored later. */
   CompletionStage<Boolean> releaseEarly(StoreKey key, String owner) {
     long grace = graceMillis(leases.leaseMillis());
     return release(key, () -> gateway.store().releaseEarly(key, owner, grace));
@@ -164,7 +165,8 @@ final class FillWriter {
   }
 
   /**
-   * Replaces the note of a lease, or releases the lease if it was invalidated. Never fails.
+   * Replaces the {@link LoadNote} of a lease, or releases the lease if it was invalidated. Never
+   * fails.
    *
    * @param minMillis how long the lease is to last from now, if that exceeds its usual length
    */
@@ -190,10 +192,7 @@ final class FillWriter {
     return done;
   }
 
-  /**
-   * Releases a lease and reports whether its epoch was still current, which a release does not
-   * check.
-   */
+  /** Checks that an invalidation has not revoked the lease, and then releases it. */
   void confirmAndRelease(StoreKey key, FillLease lease, Consumer<Boolean> then) {
     long millis = lease.leaseMillis();
     gateway.ask(

@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>They all run in the tasks of one {@link Serial}, so they need no locks. Loaders, codecs and
  * fallbacks never run there, but in a caller's context.
+ *
+ * <p>There is no class per state, because states share data: a subscription lasts through many
+ * polls, and a load outlives its timeout. {@link Answers} and {@link LoadAttempt.Basis} keep the
+ * first and last stages independent of each other.
  */
 public final class Flight<K, V> {
   final long id;
@@ -48,7 +52,7 @@ public final class Flight<K, V> {
   private final Acquisition<K, V> acquisition;
   private final LoadSupervisor<K, V> supervisor;
 
-  /** Ends the wait for admission, a quiet time, or the pause after giving way. */
+  /** Ends the wait for admission, the {@code QUIET} state, or the pause after {@link #giveWay}. */
   private final RestartableTimer timer;
 
   private volatile FlightState state = FlightState.NEW;
@@ -161,7 +165,7 @@ public final class Flight<K, V> {
     return state;
   }
 
-  /** Whether a read now would most likely find nothing and lead here. */
+  /** Returns whether a read would most likely miss and join this flight. */
   boolean isMissKnown() {
     return acquisition.isMissKnown();
   }
@@ -170,13 +174,13 @@ public final class Flight<K, V> {
     return lease.isPresent();
   }
 
-  /** How long the load has run; 0 if none runs. */
+  /** Returns how long the load has been running, or 0 if none is. */
   public long loadingNanos() {
     LoadAttempt<K, V> load = supervisor.attempt();
     return load != null && state.expectsResult() ? load.elapsedNanos() : 0;
   }
 
-  /** Whether the load runs although nobody waits for it any more. */
+  /** Returns whether the loader is still running after the flight has abandoned it. */
   public boolean isOverdue() {
     return state == FlightState.ABANDONED && !supervisor.isDeferred();
   }
@@ -185,7 +189,7 @@ public final class Flight<K, V> {
     return table.isJoinable(key, this);
   }
 
-  /** Tells its load, if one has begun, that this process has changed the key. */
+  /** Records in the current load, if any, that this process has changed the key. */
   void markDetached() {
     LoadAttempt<K, V> load = supervisor.attempt();
     if (load != null) {
@@ -259,7 +263,7 @@ public final class Flight<K, V> {
         supervisor.addWaiter(call);
       }
       case QUIET -> {
-        // What the store did to those before says nothing about this caller.
+        // The store may have recovered since it failed for earlier callers.
         acquisition.skipStore(call.next.hasStoreFailed());
         addLate(call);
         acquire();
@@ -275,7 +279,8 @@ public final class Flight<K, V> {
   }
 
   /**
-   * Without a lease there is no fill, which alone could prove a result current for a late claim.
+   * Returns whether a new caller could not use the running load's result. Without a lease, the
+   * store cannot confirm that the key was not invalidated before the caller arrived.
    */
   private boolean wouldWaitInVain(Call<K, V> call) {
     return state == FlightState.LOADING
@@ -289,7 +294,7 @@ public final class Flight<K, V> {
     timeouts.startSoft(call);
   }
 
-  /** A caller leaves at its soft or hard timeout. The load goes on for the others and the store. */
+  /** Removes a caller at its soft or hard timeout. The load continues, and its value is stored. */
   private void onLoadTimeout(Call<K, V> call) {
     callers.remove(call);
     callers.endWait(call, WaitEnd.TIMED_OUT);
@@ -335,7 +340,7 @@ public final class Flight<K, V> {
     background = null;
   }
 
-  /** The time left on the current lease, ours or another's. */
+  /** Returns the time left on the key's lease, whoever holds it. */
   Duration retryAfter() {
     FillLease held = lease.get();
     long left = held != null ? held.leftNanos() : acquisition.holderLeftNanos();
@@ -426,7 +431,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** A limit has no permit for the load, and does not queue it. */
+  /** Gives up the load, because a limit has neither granted it a permit nor kept it queued. */
   void onLoadRefused() {
     supervisor.end(false);
     cache.events().loadRefused(key);
@@ -458,9 +463,7 @@ public final class Flight<K, V> {
     state = FlightState.ABANDONED;
   }
 
-  // ---------------------------------------------------------------- the end
-
-  /** Ends the flight, and gives its lease back, if nobody is left who needs its load. */
+  /** Ends the flight and releases its lease if nobody needs the load. Returns whether it did. */
   boolean endsForNobody() {
     callers.prune();
     if (!callers.isEmpty() || background != null) {
@@ -471,7 +474,7 @@ public final class Flight<K, V> {
     return true;
   }
 
-  /** Fails the callers that have no result to expect. The lease has already been released. */
+  /** Fails the waiting callers when the engine closes. The lease has already been released. */
   void onClose() {
     lease.forget();
     LoadAttempt<K, V> load = supervisor.attempt();
@@ -506,7 +509,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** Ends the flight and returns its callers. Answering them afterwards lets a retry start anew. */
+  /** Ends the flight and returns its callers, whose retries will now start a new flight. */
   List<Call<K, V>> finish() {
     if (background != null) {
       background.skip();

@@ -4,11 +4,11 @@
  */
 package dev.paddock.internal.load;
 
-/** What a {@link Flight} is for. It never changes. */
+/** The purpose of a {@link Flight}, which is fixed when the flight is created. */
 enum FlightMode {
   /** Other callers can join. */
   SHARED,
-  /** One caller's load that waits for no other. If the lease is taken, it fills under its epoch. */
+  /** One caller's load that waits for no other. If the lease is taken, the load borrows it. */
   BESIDE,
   /**
    * A transaction's load of a key in {@linkplain Doubts doubt}. It takes over the lease, so that
@@ -16,19 +16,19 @@ enum FlightMode {
    * gets it.
    */
   OWN,
-  /** One caller's request for the degraded load beside the holder. */
+  /** One caller's extra load after {@code maxWait}, as {@code Otherwise.LoadDegraded} requests. */
   DEGRADED,
   /** One caller's own load, without a lease; nothing is shared or stored. */
   PRIVATE,
   /** One caller's early refresh of an adopted value, which ends unless it gets the lease. */
   REFRESH;
 
-  /** Whether its one caller loads although another load holds the lease. */
+  /** Returns whether the caller loads even while another load holds the lease. */
   boolean loadsBeside() {
     return this == BESIDE || this == OWN;
   }
 
-  /** Whether its failures and unstored results count towards the waiting rule. */
+  /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
   boolean countsForWaiters() {
     // A refresh has a value to fall back on, and nobody else waits for a private load.
     return this != REFRESH && this != PRIVATE;

@@ -12,7 +12,7 @@ enum FlightState {
   ACQUIRING,
   /** Its callers wait for another flight's load. */
   WAITING,
-  /** Has no callers and cannot refresh now. It stays so that not every stale hit asks again. */
+  /** Has no callers and cannot refresh yet. It keeps each stale hit from requesting the lease. */
   QUIET,
   /** Waits for the permits of the load limits, and keeps its lease meanwhile. */
   QUEUED,
@@ -24,7 +24,7 @@ enum FlightState {
   ABANDONED,
   DONE;
 
-  /** Whether the flight would still use the result of its loader. */
+  /** Returns whether the flight would still use the result of its loader. */
   boolean expectsResult() {
     return this == LOADING || this == ABANDONED;
   }

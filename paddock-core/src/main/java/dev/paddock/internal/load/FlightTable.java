@@ -55,10 +55,10 @@ public final class FlightTable<K, V> {
   /** The flights that only {@link NextAttempt#isInProcess in-process} calls join. */
   private final Map<StoreKey, Flight<K, V>> inProcess = new ConcurrentHashMap<>();
 
-  /** Ordered, so that closing is deterministic. */
+  /** All flights by ID. They are sorted so that closing is deterministic. */
   private final Map<Long, Flight<K, V>> all = new ConcurrentSkipListMap<>();
 
-  /** The same flights. A set is used only inside the map's atomic operations. */
+  /** All flights by key. The sets are accessed only inside the map's atomic operations. */
   private final Map<StoreKey, Set<Flight<K, V>>> byKey = new ConcurrentHashMap<>();
 
   private final AtomicLong ids = new AtomicLong();
@@ -106,17 +106,13 @@ public final class FlightTable<K, V> {
     return all.values();
   }
 
-  /** Whether a read would most likely find nothing and join a flight. */
+  /** Returns whether a read would most likely find nothing and join a flight. */
   public boolean isMissKnown(StoreKey key) {
     Flight<K, V> flight = joinable.get(key);
     return flight != null && flight.isMissKnown();
   }
 
-  /**
-   * Lets calls for one key share its flight.
-   *
-   * @param missing whether a read has just found nothing
-   */
+  /** Adds calls to their key's flight. {@code missing} means that a read has just missed. */
   public void enter(List<Call<K, V>> calls, boolean missing) {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
@@ -183,7 +179,7 @@ public final class FlightTable<K, V> {
   /** Runs a background batch, which counts as one refresh; false if too many are queued. */
   public boolean refreshBatch(Call.Step step) {
     if (cache.limiter() != null) {
-      // It holds a fleet-wide permit, for which the refreshes in the gate may be waiting.
+      // Skip the queue: the batch holds a fleet-wide permit that running refreshes may need.
       return cache.engine().execute(step::run);
     }
     return refreshGate.submit(
@@ -245,7 +241,7 @@ public final class FlightTable<K, V> {
     flight.begin(calls, background, limit);
   }
 
-  /** Whether a call's load needs an executor thread and can safely queue for one. */
+  /** Returns whether a call's load needs an executor thread and can safely queue for one. */
   boolean waitsForThread(Call<K, V> call) {
     return !call.blocks()
         && !call.nested
@@ -292,9 +288,7 @@ public final class FlightTable<K, V> {
         });
   }
 
-  /**
-   * Answers with a value that was loaded during an outage; false if there is none for this call.
-   */
+  /** Answers with a value loaded during an outage. Returns false if none is usable. */
   public boolean serveOutageValue(Call<K, V> call) {
     LoadedValue<V> kept =
         call.refresh || !call.options.isStaleAllowed()
@@ -351,7 +345,7 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /** A live view of the keys whose in-process loads can be joined. Removing a key ends that. */
+  /** Returns a live view of the keys of {@link #inProcess}. Removing one stops callers joining. */
   public Set<StoreKey> inProcessKeys() {
     return inProcess.keySet();
   }

@@ -22,7 +22,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the {@link WaitPolicy} to one flight. Confined to the flight's serialized tasks.
+ * Starts a second load, a <em>hedge</em>, when the {@link WaitPolicy} finds a load overdue.
+ * Confined to the flight's serialized tasks.
  *
  * <p>A hedged load takes over the lease, so the store lets only one waiter in the fleet start it,
  * and treats the earlier load as if its lease had expired. Either load may end first. Therefore
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <em>former</em> waiters, and still get a result that is not stored, as in an outage.
  */
 final class Hedging<K, V> {
-  /** What a request for the lease says about its load, and which lease it takes over. */
+  /** A lease request's encoded {@link LoadNote}, and the lease that it takes over, if any. */
   record Bid(long note, long epoch, long seq) {
     static final Bid NONE = new Bid(0, StoredEntry.NO_EPOCH, 0);
   }
@@ -39,7 +40,10 @@ final class Hedging<K, V> {
 
   private record Former<K, V>(Call<K, V> call, boolean covered) {}
 
-  /** Most commits come sooner. They cost no command, and every waiter gets their value. */
+  /**
+   * The delay before waiters learn that a value awaits a commit. Most commits come sooner, which
+   * saves a command and lets every waiter get the value.
+   */
   private static final long COMMIT_NOTE_NANOS = 20_000_000L;
 
   private final Flight<K, V> flight;
@@ -53,7 +57,7 @@ final class Hedging<K, V> {
 
   private @Nullable Holder holder;
 
-  /** Whether the store has kept this holder in spite of a takeover. */
+  /** Whether the store has refused a takeover of the current holder's lease. */
   private boolean refused;
 
   /** The lease that a transaction takes over without waiting. */
@@ -123,8 +127,8 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Makes the next attempt take over a lease, unless one has tried that already. The lease then
-   * belongs to a load that began later than this caller, and its seq is as good as a new one.
+   * Makes the next request take over a lease. Returns false if that has already been tried. The
+   * holder then began after this caller, so borrowing its lease is as good as taking it over.
    */
   boolean overtake(AcquireReply held) {
     boolean first = toOvertake == null;
@@ -140,7 +144,7 @@ final class Hedging<K, V> {
     return most;
   }
 
-  /** Another flight holds the lease, and the callers would have to wait for it. */
+  /** Records that another flight holds the lease, and since when its load has been running. */
   void heldByAnother(AcquireReply reply) {
     if (!policy.isOn()) {
       return;
@@ -171,18 +175,18 @@ final class Hedging<K, V> {
     }
   }
 
-  /** How long the load that the callers wait for has been running; 0 if that is not known. */
+  /** Returns how long the lease holder's load has been running, or 0 if unknown. */
   long holderNanos() {
     return holder == null ? 0 : engine.env().nanoTime() - holder.sinceNanos;
   }
 
-  /** Whether the callers should share a load beside the holder's. */
+  /** Returns whether a caller has waited for so many loads that this flight should load. */
   boolean hasWaitedInVain() {
     return callers.all().stream()
         .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
   }
 
-  /** A caller has joined those that wait for the holder. */
+  /** Records that a new caller waits for the lease holder's load. */
   void joined(Call<K, V> call) {
     if (holder != null) {
       call.history().addLoad(holder.epoch, holder.seq, holder.note.hedges() > 0);
@@ -191,8 +195,8 @@ final class Hedging<K, V> {
   }
 
   /**
-   * The load has its value, which may be stored only after a commit. The note that says so extends
-   * the lease for the whole wait, because a large transaction would renew thousands of them.
+   * Notifies waiters that the loaded value awaits a commit. The same command extends the lease for
+   * the whole wait, because a large transaction would otherwise renew thousands of leases.
    */
   void committing(@Nullable FillLease lease, long waitNanos) {
     LoadAttempt<K, V> deferred = load;
@@ -214,8 +218,8 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Lets a caller run its own method instead of waiting for a commit, if others may be waiting for
-   * its own. Returns whether it has left.
+   * Lets a caller run its own method instead of waiting for a commit, if its own transaction has
+   * deferred puts that others may wait for. Returns whether the caller has left.
    */
   private boolean leavesCommit(Call<K, V> call, LoadNote awaited) {
     boolean leaves =
@@ -226,12 +230,12 @@ final class Hedging<K, V> {
     return leaves;
   }
 
-  /** Whether a caller that has just joined may wait for the holder at all. */
+  /** Returns whether a caller that has just joined may wait for the holder at all. */
   boolean mayWait(Call<K, V> call) {
     return !policy.isOn() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
-  /** The time until one of the callers takes over the holder's lease. */
+  /** Returns the time until one of the callers takes over the holder's lease. */
   long untilTakeover() {
     return holder == null
         ? WaitPolicy.NEVER
@@ -260,7 +264,7 @@ final class Hedging<K, V> {
     standAside(callers.isEmpty() ? null : callers.all().get(0));
   }
 
-  /** A load that is queued for a permit is not overdue, and a second one would only queue too. */
+  /** Marks the load as queued for a permit. Nobody hedges it then, as a hedge would queue too. */
   void queued(@Nullable FillLease lease) {
     announce(lease, new LoadNote(0, hedges, Phase.QUEUED), 0);
   }
@@ -281,7 +285,7 @@ final class Hedging<K, V> {
     waiters().forEach(this::watchFor);
   }
 
-  /** Corrects the note in the store, except for a usual time that has drifted since the request. */
+  /** Updates the {@link LoadNote} in the store if its phase or hedge count has changed. */
   private void announce(@Nullable FillLease lease, LoadNote actual, long minMillis) {
     LoadNote stored = LoadNote.decode(bid.note);
     if (lease != null
@@ -294,7 +298,7 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Makes sure that the load is checked when this waiter's patience ends. */
+  /** Schedules a check for the time at which this waiter considers the load overdue. */
   void watchFor(Call<K, V> waiter) {
     if (load == null || leavesCommit(waiter, requireNonNull(note))) {
       return;
@@ -362,7 +366,7 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Sends all callers but one, and those to come, to another flight. */
+  /** Sends the waiters and all future callers to another flight. Only the loading caller stays. */
   void standAside(@Nullable Call<K, V> loading) {
     table.remove(flight.key(), flight);
     List<Call<K, V>> others = callers.all();
@@ -380,13 +384,13 @@ final class Hedging<K, V> {
     callers.endWait(call, WaitEnd.ANSWERED);
   }
 
-  /** Whether anybody but the caller that runs the load would get its result. */
+  /** Returns whether anybody but the caller that runs the load would get its result. */
   boolean isAwaited(Call<K, V> sponsor) {
     return callers.all().stream().anyMatch(call -> call != sponsor && !call.isGone())
         || former.stream().anyMatch(each -> !each.call.isGone());
   }
 
-  /** The former waiters that still wait, and that were covered or pass the test. */
+  /** Returns the former waiters that run no load of their own. Late ones must pass the test. */
   List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
     for (Former<K, V> each : former) {
@@ -397,13 +401,13 @@ final class Hedging<K, V> {
     return waiters;
   }
 
-  /** Learns from a load that has returned; the outcome is null if it has no fill. */
+  /** Records a successful load's duration. The outcome is null if no fill was sent or answered. */
   void loaded(LoadAttempt<K, V> ended, @Nullable FillOutcome outcome) {
     if (!policy.isOn()) {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
-    // A load that lost to its hedge may have been waiting for it, which says nothing about the key.
+    // A load that ended after its hedge may have been blocked by it, so its time is ignored.
     if (nestedLoads == 0 && (first || (outcome == null && !overdue))) {
       policy.loaded(
           requireNonNull(ended.sponsor),
@@ -413,13 +417,13 @@ final class Hedging<K, V> {
     }
   }
 
-  /** The load no longer runs, or nobody waits for it any longer. */
+  /** Stops watching for the load to become overdue. */
   void stop() {
     cancelTimer();
     load = null;
   }
 
-  /** The caller that was loading has left. */
+  /** Counts a lost load for each waiter, because the loading caller has left. */
   void leaderLeft() {
     FillLease lost = held;
     if (lost != null) {

@@ -15,14 +15,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a key that another process is loading, and says when to look at it again.
+ * Decides when to poll a key that another flight is loading. Confined to the flight's serialized
+ * tasks.
  *
- * <p>A hint from the store is the quick way, and no more than a hint: it may be lost. So there are
- * jittered polls underneath, and a look just after the holder's lease must have run out. What
- * happened before the subscription was in force sent no hint, so the key is looked at once more
- * when it is.
- *
- * <p>Touched only in the turns of the flight it belongs to.
+ * <p>A pub/sub notification is the fast path, but it can be lost. The key is therefore also polled
+ * at jittered intervals, just after the holder's lease expires, and when the subscription becomes
+ * active.
  */
 final class HolderWatch {
   private static final long FIRST_POLL_NANOS = 50_000_000L;
@@ -46,11 +44,9 @@ final class HolderWatch {
   private long lookNanos;
 
   /**
-   * Makes a watch that does nothing yet.
+   * Creates an idle watch. Both callbacks run in the flight's serialized tasks.
    *
-   * @param turn runs a task in a turn of the flight
-   * @param look looks at the key again; called in a turn
-   * @param take uses the value that came with a hint, or says that it can't; called in a turn
+   * @param take serves the value in a notification, or returns false if it can't be used
    */
   HolderWatch(
       EngineContext engine,
@@ -67,7 +63,7 @@ final class HolderWatch {
     this.take = take;
   }
 
-  /** A look is on its way: a hint that comes from now on may be news that it misses. */
+  /** Starts remembering notifications, because the poll being sent may miss their changes. */
   void looking() {
     waiting = false;
     hinted = false;
@@ -76,9 +72,9 @@ final class HolderWatch {
   }
 
   /**
-   * Waits for the next look.
+   * Schedules the next poll.
    *
-   * @param leftNanos until when the holder's lease has run out
+   * @param leftNanos the time left on the holder's lease
    */
   void waitFor(long leftNanos) {
     waiting = true;
@@ -94,12 +90,12 @@ final class HolderWatch {
     }
     long poll = (long) (pollNanos * (0.75 + 0.5 * engine.randomUnit()));
     pollNanos = Math.min(pollNanos * 2, MAX_POLL_NANOS);
-    // Spread, so that not every waiting process asks at the same moment.
+    // Add jitter, so that the waiting processes do not all poll at the same moment.
     long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_SPREAD_NANOS * engine.randomUnit());
     lookIn(Math.min(poll, takeover));
   }
 
-  /** Brings the next look forward, if it would come later than this. */
+  /** Moves the next poll forward if it is due later than the given delay. */
   void lookWithin(long nanos) {
     if (waiting && nanos < lookNanos - engine.env().nanoTime()) {
       lookIn(Math.max(0, nanos));
@@ -133,7 +129,7 @@ final class HolderWatch {
     }
   }
 
-  // The very subscription: news of one that has been closed is of no use.
+  // Compared by identity, to ignore a subscription that has since been closed.
   @SuppressWarnings("ReferenceEquality")
   private void onReady(HintSubscription of, @Nullable Boolean ready) {
     if (of == subscription) {

@@ -38,13 +38,13 @@ final class LeaseRequests<K, V> {
   private final CacheEvents events;
   private final StoreKey key;
 
-  /** Stays the same until it is granted or in doubt: the polls of one wait are one acquisition. */
+  /** The owner ID that all polls of one wait use. It is cleared by a grant or a reset. */
   @Nullable String owner;
 
-  /** The markers as of the last grant; null if the cache uses none. */
+  /** The tag markers as of the latest grant; null if the cache uses none. */
   volatile @Nullable MarkerSnapshot markers;
 
-  /** Whether the callers may load under the holder's epoch after the next reply. */
+  /** Whether the callers may borrow the holder's lease instead of waiting, after the next reply. */
   volatile boolean borrows;
 
   private long sentNanos;
@@ -58,7 +58,7 @@ final class LeaseRequests<K, V> {
   private int releasesSeen;
   private boolean contended;
 
-  /** The store's tally at the last reply, if that has made the callers wait; else negative. */
+  /** The {@link Ending} tally in the latest reply; negative unless that made the callers wait. */
   private long tally = -1;
 
   LeaseRequests(FlightTable<K, V> table, StoreKey key) {
@@ -141,7 +141,7 @@ final class LeaseRequests<K, V> {
         });
   }
 
-  /** Without its markers a value could not be read back, so failing here counts as an outage. */
+  /** Reads the tag markers that a stored value needs. A failure counts as an outage. */
   private void readMarkers(
       List<Call<K, V>> calls,
       AcquireRequest request,
@@ -166,7 +166,7 @@ final class LeaseRequests<K, V> {
     table.cache.entries().snapshot(tags, done);
   }
 
-  /** Whether the request expired while it was queued on a healthy connection. */
+  /** Returns whether the request expired while it was queued on a healthy connection. */
   boolean shouldResend(AcquireReply reply) {
     if (reply.status() != AcquireReply.Status.TOO_LATE || !gateway.isOverdue(sentNanos)) {
       return false;
@@ -180,13 +180,13 @@ final class LeaseRequests<K, V> {
         || reply.status() == AcquireReply.Status.STALE;
   }
 
-  /** Returns how much the tally has grown while the callers waited. Call it before observing. */
+  /** Returns the tally's increase while the callers waited. Call it before {@link #observe}. */
   long takeTally(AcquireReply reply) {
     long before = tally;
     // A retry may overtake the release of the load that it retries, which must not count twice.
     boolean overtook = before < 0 && table.writer.isTallying(key);
     tally = isHeld(reply) && !overtook ? reply.tally() : -1;
-    // A grant by an older version drops the tally.
+    // The tally can shrink, because older Paddock versions reset it when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));
     releasesSeen = grown > 0 ? -1 : releasesSeen;
@@ -194,7 +194,7 @@ final class LeaseRequests<K, V> {
   }
 
   void observe(AcquireReply reply) {
-    // A new holder before the last lease ran out: that one gave up, unless this one hedges it.
+    // If the holder changes before its lease expires, and not by a hedge, it released the lease.
     if (reply.epoch() == holderEpoch
         && reply.seq() > holderSeq
         && holderLeftNanos() > 0
@@ -214,7 +214,7 @@ final class LeaseRequests<K, V> {
     return leaseOf(reply, degraded);
   }
 
-  /** A fill needs only the epoch and a seq, so the holder's will do for a load beside it. */
+  /** Borrows the holder's epoch and sequence number, which are all that storing a value needs. */
   FillLease borrow(AcquireReply held) {
     return leaseOf(held, true);
   }
@@ -248,7 +248,7 @@ final class LeaseRequests<K, V> {
     }
   }
 
-  /** Why these callers should load without the lease; null if they should keep waiting. */
+  /** Returns why the callers should load without the lease, or null if they should keep waiting. */
   @Nullable String reasonToStopWaiting(Callers<K, V> callers) {
     if (epochsSeen > MAX_EPOCHS && callers.someHasWaitedHalf()) {
       events.unstorable(key, "a key is invalidated faster than it loads");

@@ -15,11 +15,13 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long the fill leases of one cache last: twice the slowest of its last 100 loads, within the
- * floor and the cap, unless a fixed length was set. Counting loads instead of minutes measures a
- * key that is loaded once a day as well as a busy cache.
+ * Chooses the duration of one cache's fill leases, and reports if they are too short. Thread-safe.
  *
- * <p>Watches as well whether the leases that were granted have been long enough. Thread-safe.
+ * <p>Unless it is fixed, a lease lasts twice as long as the slowest of the last 100 loads, within
+ * the floor and the cap. That approximates a 99th percentile, however rarely the cache loads. The
+ * default cap is two fifths of {@code maxWait}, because a lease that outlasts the wait would turn
+ * one crash into a failure of every waiter. The price is a duplicate load if a process pauses for
+ * about half its lease.
  */
 final class LeaseSizing {
   private static final int RECENT_LOADS = 100;
@@ -57,21 +59,19 @@ final class LeaseSizing {
     this.leaseMillis = Limits.millisRoundedUp(config.leaseTime());
   }
 
-  /** How long the next lease lasts, in milliseconds. */
   long leaseMillis() {
     return leaseMillis;
   }
 
   /**
-   * Until when the first renewal is due, as a part of the lease. A measured lease is twice what
-   * nearly all loads take: at half of it they have ended, and a renewal would be one command too
-   * many for each of the others.
+   * Returns the delay before the first renewal. Nearly all loads end within half of an adaptive
+   * lease, so waiting that long saves them a command.
    */
   long firstRenewalNanos(long grantedMillis) {
     return grantedMillis * 1_000_000L / (measured ? 2 : 3);
   }
 
-  /** Takes the time of a load that ended with a value, or that was given up for its length. */
+  /** Records the duration of a load that returned or exceeded {@code maxLoadTime}. */
   void loaded(long nanos) {
     if (!measured) {
       return;
@@ -92,18 +92,13 @@ final class LeaseSizing {
     }
   }
 
-  /**
-   * Takes how a lease went that a whole load ran under.
-   *
-   * @param renewals how often it was extended
-   * @param ranOut whether it ran out while the load ran
-   */
+  /** Records whether a completed load's lease was renewed or expired, and reports if many were. */
   void leaseEnded(StoreKey key, long lengthMillis, int renewals, boolean ranOut) {
     double part;
     lock.lock();
     try {
       leases++;
-      // An adaptive lease relies on renewal for every load that is long.
+      // Renewing an adaptive lease is normal, so only fixed leases count.
       renewed += renewals > 0 && !measured ? 1 : 0;
       lost += ranOut ? 1 : 0;
       if (leases < JUDGED_LEASES) {

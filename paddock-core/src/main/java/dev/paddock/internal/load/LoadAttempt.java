@@ -63,7 +63,7 @@ final class LoadAttempt<K, V> {
   private final CacheParts<K, V> cache;
   private final StoreKey key;
 
-  /** Keeps other processes from loading; null if nothing does. */
+  /** The lease that this load owns; null if it has none or has borrowed one. */
   private final @Nullable FillLease lease;
 
   private final @Nullable StoredEntry replaced;
@@ -85,7 +85,7 @@ final class LoadAttempt<K, V> {
   /** Whether its flight has left the table, so that a clear no longer finds it. */
   volatile boolean forgotten;
 
-  /** Whether this process has changed its very key since it began. */
+  /** Whether this process has changed the key since the load began. */
   volatile boolean detached;
 
   /** The caller in whose context the loader runs; null if it runs on the executor. */
@@ -96,7 +96,7 @@ final class LoadAttempt<K, V> {
 
   @Nullable LoadPermits<K, V> permits;
 
-  /** Whether its caller has found a value instead of running its method. */
+  /** Whether the caller has found a value instead of running its method. */
   volatile boolean avoided;
 
   private boolean inBackground;
@@ -104,7 +104,6 @@ final class LoadAttempt<K, V> {
   private boolean endReported;
   private long loadNanos;
 
-  /** Starts the clock. */
   LoadAttempt(
       Flight<K, V> flight,
       LoadSupervisor<K, V> supervisor,
@@ -206,7 +205,7 @@ final class LoadAttempt<K, V> {
     return run;
   }
 
-  /** Runs where the loader ended. A value that is not stored is encoded to size and copy it. */
+  /** Encodes the value on the loader's thread. Even an unstored value needs a size and copies. */
   private void encode(LoadRun<K, V> ended) {
     if (ended.isSkipped() && !copiesSkippedValues()) {
       return;
@@ -238,12 +237,12 @@ final class LoadAttempt<K, V> {
     return new LoadedValue<>(run().value(), run().payload);
   }
 
-  /** Whether a caller's thread is inside the loader and can't leave it. */
+  /** Returns whether a caller's thread is inside the loader and can't leave it. */
   boolean holds(Call<K, V> call) {
     return call == leader && call.blocks() && !run().runsElsewhere();
   }
 
-  /** Caches of raw values have no prefix in the store, so all of one engine share their keys. */
+  /** Returns whether a cache has the same engine, whose adopted caches share their keys. */
   @SuppressWarnings("ReferenceEquality") // An engine has one context.
   boolean belongsTo(CacheParts<?, ?> other) {
     return cache.engine() == other.engine();
@@ -257,7 +256,7 @@ final class LoadAttempt<K, V> {
     return requireNonNull(lease).epoch;
   }
 
-  /** Whether callers could still use the old value when the lease was granted. */
+  /** Returns whether callers could still use the old value when the lease was granted. */
   boolean isRefresh() {
     return replaced != null;
   }
@@ -279,12 +278,12 @@ final class LoadAttempt<K, V> {
     }
   }
 
-  /** How long the load took until it {@link #ended}, without a wait for its transaction. */
+  /** Returns the duration of the ended load, excluding any wait for a commit. */
   long loadNanos() {
     return loadNanos;
   }
 
-  /** Whether this process knows of no invalidation since the load began. */
+  /** Returns whether this process knows of no invalidation since the load began. */
   boolean isCurrent() {
     return !forgotten && stamp.get() == cache.local().stamp(key);
   }
@@ -295,9 +294,9 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * Whether a late caller may get the result without the store's proof that it is current. A call
-   * that has moved here from another flight may be older than this load. In an outage nothing can
-   * be proven, and callers must not wait for one load after another.
+   * Returns whether a late caller may get the result without the store's proof that it is current.
+   * A call that has moved here from another flight may be older than this load. In an outage
+   * nothing can be proven, and callers must not wait for one load after another.
    */
   boolean needsNoProof(Call<K, V> call) {
     return call.startNanos - startNanos < 0
@@ -305,14 +304,14 @@ final class LoadAttempt<K, V> {
         || (store == StoreCondition.FAILED && call.next.hasStoreFailed() && isCurrent());
   }
 
-  /** Whether tag invalidations allow callers that arrived during the load to share it. */
+  /** Returns whether tag invalidations allow callers that arrived during the load to share it. */
   boolean mayShare(@Nullable FillRequest fill) {
     return fill == null
         ? cache.policy().mayShare(markers, tags(), startMillis)
         : cache.policy().mayShare(markers, fill.entry().tags(), fill.entry().loadStartMillis());
   }
 
-  /** Whether a caller may get the result of this load, which has not failed. */
+  /** Returns whether a caller may get the result of this load, which has not failed. */
   boolean isSharedWith(Call<K, V> call) {
     boolean plain = !call.isDescribed() && !requireNonNull(sponsor).isDescribed();
     return isCacheable()
@@ -342,7 +341,7 @@ final class LoadAttempt<K, V> {
     return cache.entries().tags(run().tags(), call.options.tags(), replaced, inherit);
   }
 
-  /** What to write to the store; null if nothing. */
+  /** Returns the write for the load's result, or null if there is nothing to write. */
   @Nullable FillRequest fillRequest(FillLease held) {
     if (!isCacheable()) {
       boolean obsolete = !run().isSkipped() || !cache.config().shareUncachedResults();

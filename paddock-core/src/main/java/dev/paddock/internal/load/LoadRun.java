@@ -24,13 +24,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One run of one loader, in the context of whoever runs it: the {@link LoadContext} it is given,
- * and the result. The result is handed over once.
- */
+/** One invocation of a loader. It is the loader's {@link LoadContext}, and holds its result. */
 final class LoadRun<K, V> implements LoadContext<K, V> {
 
-  /** Takes the end of a run, on the thread where it ended. */
+  /** Called once, on the thread where the loader ended. */
   interface OnEnd<K, V> {
     void accept(LoadRun<K, V> run);
   }
@@ -56,22 +53,17 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private boolean interrupted;
   private boolean givenUp;
 
-  /** The bytes to store, when the owner of the run has made them. */
+  /** The encoded value, which {@link LoadAttempt} sets after the loader has returned. */
   EntryCoder.@Nullable Payload payload;
 
-  /** Null for a direct load, which takes no permit and passes on those of its caller. */
+  /** Null if the load bypasses the cache. Nested calls then borrow {@link #callerPermits}. */
   @Nullable LoadPermits<K, V> permits;
 
   List<Permit> callerPermits = List.of();
 
-  /** Null for a direct load. */
+  /** Null if the load bypasses the cache. */
   @Nullable LoadAttempt<K, V> attempt;
 
-  /**
-   * Makes a run.
-   *
-   * @param lease keeps other processes from loading the key; null if nothing does
-   */
   LoadRun(
       K key,
       StoreKey storeKey,
@@ -90,9 +82,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     this.onEnd = onEnd;
   }
 
-  /**
-   * Runs the loader. Never throws an exception; an {@link Error} goes on after the run has ended.
-   */
+  /** Runs the loader and records its result or failure. Only an {@link Error} is rethrown. */
   void run(CallerContext context) {
     if (permits != null && !permits.enter(loader)) {
       giveUp();
@@ -163,7 +153,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     onEnd.accept(this);
   }
 
-  /** Ends the run of a {@link GrantedLoad}. The caller's interrupt flag is its own business. */
+  /** Ends the run of a {@link GrantedLoad}, without reading or setting the interrupt flag. */
   void endGranted(@Nullable V result, @Nullable Throwable error) {
     value = result;
     failure = error;
@@ -194,12 +184,11 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return interrupted;
   }
 
-  /** Whether its caller has left. */
   boolean isGivenUp() {
     return givenUp;
   }
 
-  /** Whether no thread is inside the loader while it loads. */
+  /** Returns whether the load proceeds without occupying its caller's thread. */
   boolean runsElsewhere() {
     return loader instanceof BulkLoad<K, V> together
         ? together.runsElsewhere() || (permits != null && permits.awaitsBatch())
@@ -215,7 +204,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return storeKey;
   }
 
-  /** Whether its value is for its callers alone. */
+  /** Returns whether the loader has called {@link #skipCaching}. */
   boolean isSkipped() {
     return skipped;
   }
@@ -224,7 +213,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return requireNonNull(tags.get());
   }
 
-  /** Whether the value is the stale one, because the source has not changed. */
+  /** Returns whether the value is the stale one, because the source has not changed. */
   boolean isUnchanged() {
     return kept != null;
   }

@@ -28,7 +28,7 @@ public final class LoadStack {
 
   private LoadStack() {}
 
-  /** A reentrant loader is the cache's own bulk loader, which does not choose its batches. */
+  /** Runs a loader. Only a cache's own bulk loader is reentrant: it may read its batch's keys. */
   static void run(
       @Nullable KeySpace space,
       Collection<StoreKey> keys,

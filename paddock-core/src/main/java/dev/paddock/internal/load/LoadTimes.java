@@ -14,7 +14,7 @@ public final class LoadTimes {
   private long count;
   private volatile long usualMillis;
 
-  /** The upper quartile, which a few slow keys do not move; 0 before the first load. */
+  /** Returns the upper quartile, which ignores a few slow keys, or 0 before the first load. */
   public long usualMillis() {
     return usualMillis;
   }

@@ -55,7 +55,7 @@ public final class LoadWarnings {
     limitSetting = setting;
   }
 
-  /** A load that a transaction has to run itself is no sign of trouble. */
+  /** Reports an extra load without a warning, because it is normal for a transaction. */
   void quietLoad(Call<?, ?> call) {
     extraLoad(call, Cause.BYPASSED);
   }

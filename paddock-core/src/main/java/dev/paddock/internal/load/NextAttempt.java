@@ -9,8 +9,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a {@link Call} goes on: whether it reads first, asks the store at all, or replaces what is
- * there. The read path and the flights pass a call to each other, so one thread uses it at a time.
+ * Decides whether a {@link Call}'s next attempt reads first, skips the store, or replaces the
+ * stored value. The read path and the flights pass a call to each other, so one thread uses it at a
+ * time.
  */
 public final class NextAttempt {
   private final boolean refresh;
@@ -26,12 +27,12 @@ public final class NextAttempt {
     this.forced = refresh;
   }
 
-  /** Whether reading the key again would be of no use. */
+  /** Returns whether reading the key again would be of no use. */
   public boolean skipsRead() {
     return forced || storeFailed || unusable != null || missExpected;
   }
 
-  /** Whether the call asks for the lease however fresh the value is. */
+  /** Returns whether the call asks for the lease however fresh the value is. */
   public boolean isForced() {
     return forced;
   }
@@ -40,12 +41,12 @@ public final class NextAttempt {
     forced = true;
   }
 
-  /** The store has answered a request for the lease, so the next value will do. */
+  /** Accepts a fresh value again, once the store has answered the forced request. */
   void stopForcing() {
     forced = false;
   }
 
-  /** A refresh that has lost its load has to force another. */
+  /** Forces the next request if the call is an explicit refresh that still needs its load. */
   void forceIfRefresh() {
     forced = refresh;
   }
@@ -64,7 +65,7 @@ public final class NextAttempt {
     missExpected = expected;
   }
 
-  /** Whether the store has failed the call, which therefore does not ask it again. */
+  /** Returns whether a command has failed for this call, which then skips the store. */
   boolean hasStoreFailed() {
     return storeFailed;
   }
@@ -73,27 +74,23 @@ public final class NextAttempt {
     storeFailed = true;
   }
 
-  /** Whether the call shares loads only with its own kind, so that it never waits for the store. */
+  /** Returns whether the call avoids the store, and shares loads only with other such calls. */
   boolean isInProcess() {
     return inProcess;
   }
 
-  /**
-   * Keeps the call away from the store.
-   *
-   * @param storeIsBack whether it may use the store after all, when it leaves an overdue load
-   */
+  /** Makes the call skip the store. After an overdue load, it checks {@code storeIsBack}. */
   public void stayInProcess(BooleanSupplier storeIsBack) {
     this.storeFailed = true;
     this.inProcess = true;
     this.storeIsBack = storeIsBack;
   }
 
-  /** The call stops waiting for a load that is overdue or is itself a hedge. */
+  /** Prepares the call to move to another flight, away from an overdue load or a hedge. */
   void leaveLoad() {
     missExpected = true;
     forceIfRefresh();
-    // The store may be back, and the fleet may have a load to wait for.
+    // If the store has recovered, the call can wait for another process's load.
     inProcess = inProcess && !storeIsBack.getAsBoolean();
     storeFailed = inProcess;
   }

@@ -8,7 +8,7 @@ import dev.paddock.spi.StoredEntry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How a load hands callers back to the read path. */
+/** The callbacks through which a flight hands callers back to the read path. */
 public interface ReadCallbacks<K, V> {
   /** Uses an entry that the store considers fresh. Runs in the caller's context. */
   void useAcquired(Call<K, V> call, @Nullable StoredEntry entry);

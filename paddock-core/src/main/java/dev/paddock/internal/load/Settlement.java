@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * command that was sent after it came.
  */
 final class Settlement<K, V> {
-  /** The shortest pause between two refreshes whose values cannot be stored. */
+  /** The minimum pause between two refreshes whose values cannot be stored. */
   private static final long UNSTORED_MILLIS = 1_000;
 
   private final Flight<K, V> flight;
@@ -41,7 +41,7 @@ final class Settlement<K, V> {
   private final LoadAttempt<K, V> load;
   private final Call<K, V> sponsor;
 
-  /** The late callers that were there when the store was asked for proof. */
+  /** The late callers that arrived before the fill or the lease check was sent. */
   private final Set<Call<K, V>> awaitingProof = new HashSet<>();
 
   Settlement(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
@@ -55,12 +55,7 @@ final class Settlement<K, V> {
     this.sponsor = requireNonNull(load.sponsor);
   }
 
-  /**
-   * Settles a load whose loader has returned.
-   *
-   * @param deferred whether its value had to wait for a commit
-   * @return whether a fill was sent
-   */
+  /** Stores and shares the loader's result. Returns whether a write was sent to the store. */
   boolean onValue(boolean deferred) {
     if (load.store.isOutage()) {
       load.keepForOutage();
@@ -68,7 +63,7 @@ final class Settlement<K, V> {
     boolean shared = load.isSharedWith(sponsor);
     boolean countsAsUnstored = !shared && parts.mode().countsForWaiters();
     if (countsAsUnstored && deferred) {
-      // A rollback says no more about the key than a failure does.
+      // The transaction rolled back, which counts as a failed load.
       lease.release(Ending.FAILED, 0);
       parts.answers().afterFailure(load, Ending.FAILED, flight.finish());
       return false;
@@ -112,7 +107,7 @@ final class Settlement<K, V> {
       load.keepForOutage();
     }
     parts.hedging().loaded(load, outcome);
-    // An adopted fill finds the store full only after all of its checks.
+    // For an adopted key, the store reports that it is full only after checking the lease.
     boolean proven =
         FillWriter.isProof(outcome)
             || (outcome == FillOutcome.REFUSED && sponsor instanceof ClaimCall);
@@ -122,7 +117,7 @@ final class Settlement<K, V> {
     load.settled.complete(outcome);
   }
 
-  /** An invalidation revokes the lease, so still owning it is as good a proof as a stored fill. */
+  /** Checks that the lease is still held, which proves that the key was not invalidated. */
   private void proveByLease(FillLease held) {
     awaitProof();
     table.writer.confirmAndRelease(
@@ -141,7 +136,7 @@ final class Settlement<K, V> {
 
   private void endWithoutProof() {
     if (callers.isEmpty() && flight.background() != null && flight.state() == FlightState.LOADING) {
-      // A refresh whose value can't be stored must not follow each hit.
+      // Pause, or every stale hit would start another refresh whose value can't be stored.
       flight.goQuiet(
           Math.max(Limits.millisRoundedUp(table.cache.config().coolDown()), UNSTORED_MILLIS));
     } else {
@@ -194,7 +189,7 @@ final class Settlement<K, V> {
             : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
     Duration retryAfter = lease.isPresent() || load.store.isOutage() ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
-    // A backoff is what the application has chosen instead of the waiting rule.
+    // A configured failure backoff replaces the WaitPolicy's handling of failures.
     Ending ending =
         coolDown.isZero() && mode.countsForWaiters() && !table.waiting.sharesUncached(sponsor)
             ? table.waiting.failed(sponsor, classified, load.loadNanos())

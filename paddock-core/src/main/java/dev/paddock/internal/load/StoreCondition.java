@@ -7,12 +7,12 @@ package dev.paddock.internal.load;
 /** What a flight has found out about the store. */
 enum StoreCondition {
   HEALTHY,
-  /** It is out of memory. The next attempt asks it again. */
+  /** The store is out of memory. The next attempt tries it again. */
   FULL,
-  /** It has failed the callers, so this process loads without asking it again. */
+  /** A command has failed, so the flight loads without the store. */
   FAILED;
 
-  /** Whether results and failures are kept in this process, because the store cannot take them. */
+  /** Returns whether the store is unusable, so that results and failures are kept locally. */
   boolean isOutage() {
     return this != HEALTHY;
   }

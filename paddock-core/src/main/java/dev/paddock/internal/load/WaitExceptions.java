@@ -25,7 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the exception for a caller that gets no value, with the remedies that its cache has. */
+/** Creates the exception for a caller that gets no value, with advice that fits its cache. */
 final class WaitExceptions {
   private final CacheParts<?, ?> cache;
   private final CacheConfiguration<?, ?> config;
@@ -105,7 +105,7 @@ final class WaitExceptions {
     };
   }
 
-  /** The engine puts a prefix before an application's own key, which is not part of it in Redis. */
+  /** Formats a key for a message. An adopted key is shown without the engine's internal prefix. */
   private String shown(StoreKey key) {
     byte[] bytes = key.bytes();
     String own =
@@ -127,7 +127,7 @@ final class WaitExceptions {
         + (limit == null ? "" : wording.reword(" under loadLimit ") + limit.name());
   }
 
-  /** Names only the limits that are set, because raising another one changes nothing. */
+  /** Returns advice on allowing more loads, naming only the limits that are set. */
   private String moreLoads(boolean queueFull) {
     Wording process = cache.engine().wording();
     Set<String> limits = new LinkedHashSet<>();

@@ -7,8 +7,8 @@ package dev.paddock.internal.load;
 import dev.paddock.spi.StoredEntry;
 
 /**
- * The loads that a {@link Call} has waited for, from which the waiting rule decides whether it
- * waits again. Confined to the serialized tasks of the flight that the call is in.
+ * The loads that a {@link Call} has waited for, from which the {@link WaitPolicy} decides whether
+ * it waits again. Confined to the serialized tasks of the flight that the call is in.
  */
 final class WaitHistory {
   private int loads;
@@ -17,7 +17,7 @@ final class WaitHistory {
   private int hedgesWithoutLease;
   private boolean retried;
 
-  /** How many loads it has waited for in vain, plus the one that it is waiting for. */
+  /** Returns how many loads the call has waited for, including the current one. */
   int loads() {
     return loads;
   }
@@ -36,7 +36,7 @@ final class WaitHistory {
     loads++;
   }
 
-  /** How many loads without a lease have become overdue. With one, the store keeps the count. */
+  /** Returns the number of overdue loads that had no lease. The store counts those with a lease. */
   int hedgesWithoutLease() {
     return hedgesWithoutLease;
   }
@@ -45,7 +45,7 @@ final class WaitHistory {
     hedgesWithoutLease = hedges;
   }
 
-  /** Whether it has already waited for a load that stored nothing. */
+  /** Returns whether the call has already waited for a load that stored nothing. */
   boolean hasRetried() {
     return retried;
   }

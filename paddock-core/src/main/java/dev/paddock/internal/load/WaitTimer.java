@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Times all waits of one flight with one scheduled task, so that answering a herd does not take the
- * scheduler's lock once per caller. Used only in the flight's turns.
+ * scheduler's lock once per caller. Confined to the flight's serialized tasks.
  */
 final class WaitTimer {
   private final Environment env;
@@ -20,7 +20,7 @@ final class WaitTimer {
   private int active;
   private Environment.@Nullable Timer timer;
 
-  /** Stays queued after it is cancelled, until its deadline or the end of the last wait. */
+  /** One deadline. If cancelled, it stays queued until it is due or no wait is active. */
   final class Wait implements Comparable<Wait> {
     private final long deadlineNanos;
     private @Nullable Runnable onTimeout;

@@ -5,20 +5,23 @@
 /**
  * In-flight loads: who loads, who waits, and what each caller gets.
  *
+ * <p>A <em>lease</em> lets one process load a key, and a <em>fill</em> stores the result under it.
+ * An invalidation ends the lease's <em>epoch</em>, so the store refuses the fills of older loads.
+ *
  * <ul>
  *   <li>{@code FlightTable} starts, joins and limits loads. {@code Flight} is the state machine of
  *       one load, whose stages are {@code Acquisition}, {@code LoadSupervisor} and {@code
  *       Settlement}.
  *   <li>{@code LeaseRequests} acquires the lease, {@code FillLease} renews it, and {@code
- *       FillWriter} fills or releases it. {@code Receipts} decides what a fill leaves behind.
+ *       FillWriter} fills or releases it. {@code Receipts} decides whether a fill records that the
+ *       key had a value.
  *   <li>A caller is a {@code BlockingCall}, an {@code AsyncCall}, or a {@code ClaimCall} that runs
  *       its {@code GrantedLoad} itself.
  *   <li>{@code LoadAttempt} holds a load's options, {@code LoadRun} is the loader's context, and
  *       {@code LoadStack} detects recursion.
  *   <li>{@code Callers} and {@code HolderWatch} wait. {@code WaitPolicy}, {@code RecentEndings} and
  *       {@code Hedging} apply the waiting rule, and {@code Fallbacks} and {@code LoadTimeouts}
- *       answer callers that get no fresh value. {@code WastedTime} tells when a wait for a permit
- *       is in vain, and {@code LoadWarnings} reports.
+ *       answer callers that get no fresh value. {@code LoadWarnings} logs slow and failing loads.
  *   <li>{@code BulkLoad} collects granted keys for one loader call. {@code CoalescedLoads} does the
  *       same for single reads within a time window.
  * </ul>
