@@ -4,6 +4,8 @@
  */
 package dev.paddock.internal.cache;
 
+import static java.util.Collections.emptyMap;
+import static java.util.Collections.emptySet;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.BulkLoadException;
@@ -27,7 +29,6 @@ import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -209,7 +210,7 @@ final class BulkRead<K, V> {
 
   /** Adds a key whose stale value was served to the background batch, and returns that batch. */
   Loader<K, V> backgroundLoader(BulkCall<K, V> call) {
-    background.expect(call.storeKey);
+    background.expect(List.of(call));
     return background;
   }
 
@@ -342,11 +343,7 @@ final class BulkRead<K, V> {
   }
 
   static <K, V> BulkResult<K, V> nothing() {
-    return new BulkResult<>(
-        Collections.emptyMap(),
-        Collections.emptySet(),
-        Collections.emptyMap(),
-        Collections.emptySet());
+    return new BulkResult<>(emptyMap(), emptySet(), emptyMap(), emptySet());
   }
 
   /** Returns the values, or throws if any key has failed. */

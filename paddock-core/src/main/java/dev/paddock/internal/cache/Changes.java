@@ -4,6 +4,8 @@
  */
 package dev.paddock.internal.cache;
 
+import static dev.paddock.internal.cache.WriteOrder.complete;
+
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
@@ -137,14 +139,6 @@ final class Changes {
     return view;
   }
 
-  private static void complete(CompletableFuture<@Nullable Void> done, @Nullable Throwable error) {
-    if (error == null) {
-      done.complete(null);
-    } else {
-      done.completeExceptionally(error);
-    }
-  }
-
   CompletableFuture<@Nullable Void> put(
       StoreKey key,
       EntryCoder.Payload payload,
@@ -207,18 +201,16 @@ final class Changes {
 
   /** Keeps a queued invalidation from removing the value of a later put. */
   private void afterReplay(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
-    cache
-        .policy()
-        .pending()
-        .replayKey(
-            key,
-            error -> {
-              if (error == null) {
-                put.run();
-              } else {
-                then.accept(null, error);
-              }
-            });
+    var queued = cache.policy().pending();
+    queued.replayKey(
+        key,
+        error -> {
+          if (error == null) {
+            put.run();
+          } else {
+            then.accept(null, error);
+          }
+        });
   }
 
   private StoreCallback<StoredEntry> sending(

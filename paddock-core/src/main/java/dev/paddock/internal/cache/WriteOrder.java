@@ -40,14 +40,6 @@ final class WriteOrder {
     boolean isReplacedBy(@Nullable Write next) {
       return next != null && next.kind == kind && kind != Kind.WAIT;
     }
-
-    void complete(@Nullable Throwable error) {
-      if (error == null) {
-        result.complete(null);
-      } else {
-        result.completeExceptionally(error);
-      }
-    }
   }
 
   interface Sender {
@@ -146,6 +138,14 @@ final class WriteOrder {
     }
   }
 
+  static void complete(CompletableFuture<@Nullable Void> done, @Nullable Throwable error) {
+    if (error == null) {
+      done.complete(null);
+    } else {
+      done.completeExceptionally(error);
+    }
+  }
+
   private static @Nullable Write pollLastOfKind(ArrayDeque<Write> queue, List<Write> replaced) {
     Write write = queue.poll();
     while (write != null && write.isReplacedBy(queue.peek())) {
@@ -181,7 +181,8 @@ final class WriteOrder {
     }
     var unused =
         next.result()
-            .whenComplete((nothing, error) -> replaced.forEach(write -> write.complete(error)));
+            .whenComplete(
+                (nothing, error) -> replaced.forEach(write -> complete(write.result, error)));
     if (!engine.execute(() -> next.send(false, again -> sendNext(key, again)))) {
       next.send(true, ignored -> sendNext(key, false));
     }

@@ -389,35 +389,28 @@ final class PermitLease {
     }
     subscriptionFailed = false;
     subscribedNanos = now;
+    var store = engine.gateway().store();
     HintSubscription opened =
-        engine
-            .gateway()
-            .store()
-            .watchPermits(
-                key,
-                id,
-                (count, report) ->
-                    serial.execute(
-                        () -> {
-                          if (member) {
-                            processes = count > 0 ? count : processes;
-                            due |= report;
-                          }
-                        }));
+        store.watchPermits(
+            key, id, (count, report) -> serial.execute(() -> onNotified(count, report)));
     subscription = opened;
     if (opened != null) {
-      opened
-          .ready()
-          .thenAccept(
-              ready ->
-                  serial.execute(
-                      () -> {
-                        if (opened.equals(subscription)) {
-                          notified = ready;
-                          subscriptionFailed = !ready;
-                          due |= ready && !isIdle();
-                        }
-                      }));
+      opened.ready().thenAccept(ready -> serial.execute(() -> onSubscribed(opened, ready)));
+    }
+  }
+
+  private void onNotified(int count, boolean report) {
+    if (member) {
+      processes = count > 0 ? count : processes;
+      due |= report;
+    }
+  }
+
+  private void onSubscribed(HintSubscription opened, boolean ready) {
+    if (opened.equals(subscription)) {
+      notified = ready;
+      subscriptionFailed = !ready;
+      due |= ready && !isIdle();
     }
   }
 

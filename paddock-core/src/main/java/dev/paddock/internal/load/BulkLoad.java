@@ -139,16 +139,6 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  public void expect(StoreKey key) {
-    lock.lock();
-    try {
-      expected.add(key);
-      idleTold = false;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   public void hold() {
     lock.lock();
     try {

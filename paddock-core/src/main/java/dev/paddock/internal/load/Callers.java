@@ -197,21 +197,13 @@ final class Callers<K, V> {
   /** Starts a caller's load timeout, replacing any earlier one. */
   void startLoadTimer(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
     cancelLoadTimer(call);
-    call.clocks().loadTimer = schedule(call, nanos, onTimeout);
-  }
-
-  private Environment.Timer schedule(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
-    return engine
-        .env()
-        .schedule(
-            () ->
-                turn.accept(
-                    () -> {
-                      if (covered.contains(call) || late.contains(call)) {
-                        onTimeout.accept(call);
-                      }
-                    }),
-            nanos);
+    Runnable expire =
+        () -> {
+          if (covered.contains(call) || late.contains(call)) {
+            onTimeout.accept(call);
+          }
+        };
+    call.clocks().loadTimer = engine.env().schedule(() -> turn.accept(expire), nanos);
   }
 
   private static void cancelLoadTimer(Call<?, ?> call) {
@@ -243,11 +235,8 @@ final class Callers<K, V> {
       engine.events().guard(told, () -> told.accept(end));
     }
     if (engine.events().on()) {
-      engine
-          .events()
-          .emit(
-              new CacheEvent.WaitEnded(
-                  cache, call.storeKey.toString(), Duration.ofNanos(nanos), end));
+      Duration waited = Duration.ofNanos(nanos);
+      engine.events().emit(new CacheEvent.WaitEnded(cache, call.storeKey.toString(), waited, end));
     }
   }
 }

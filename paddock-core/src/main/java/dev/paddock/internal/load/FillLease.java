@@ -67,9 +67,9 @@ final class FillLease {
   /** Whether {@link #start} was called, which it never is for a borrowed lease. */
   private boolean started;
 
-  private long validUntilNanos;
+  private volatile long validUntilNanos;
   private int renewals;
-  private boolean ranOut;
+  private volatile boolean ranOut;
   private Environment.@Nullable Timer renewTimer;
   private Environment.@Nullable Timer lossTimer;
 
@@ -258,12 +258,7 @@ final class FillLease {
   }
 
   long leftNanos() {
-    lock.lock();
-    try {
-      return Math.max(0, validUntilNanos - env.nanoTime());
-    } finally {
-      lock.unlock();
-    }
+    return Math.max(0, validUntilNanos - env.nanoTime());
   }
 
   int renewals() {
@@ -277,12 +272,7 @@ final class FillLease {
 
   /** Returns whether the lease ever expired by the local clock. */
   boolean ranOut() {
-    lock.lock();
-    try {
-      return ranOut;
-    } finally {
-      lock.unlock();
-    }
+    return ranOut;
   }
 
   long leaseMillis() {

@@ -21,16 +21,12 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One invocation of a loader. It is the loader's {@link LoadContext}, and holds its result. */
 final class LoadRun<K, V> implements LoadContext<K, V> {
-
-  /** Called once, on the thread where the loader ended. */
-  interface OnEnd<K, V> {
-    void accept(LoadRun<K, V> run);
-  }
 
   private final K key;
   private final StoreKey storeKey;
@@ -39,7 +35,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private final CacheParts<K, V> cache;
   private final Supplier<@Nullable V> stale;
 
-  private final OnEnd<K, V> onEnd;
+  private final Consumer<LoadRun<K, V>> onEnd;
 
   private volatile @Nullable Duration timeToLive;
   private volatile @Nullable Duration serveStaleFor;
@@ -71,7 +67,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
       @Nullable FillLease lease,
       CacheParts<K, V> cache,
       Supplier<@Nullable V> stale,
-      OnEnd<K, V> onEnd) {
+      Consumer<LoadRun<K, V>> onEnd) {
     this.key = key;
     this.storeKey = storeKey;
     this.loader = loader;
