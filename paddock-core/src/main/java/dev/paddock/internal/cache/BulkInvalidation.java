@@ -88,7 +88,7 @@ final class BulkInvalidation {
                 + keys.size()
                 + " keys of cache "
                 + cache
-                + " failed, the first of them as follows: "
+                + " failed, starting with:  "
                 + first.getMessage(),
             first,
             failures.stream()

@@ -358,9 +358,9 @@ final class BulkRead<K, V> {
             + asked.size()
             + " keys of cache "
             + cache
-            + " failed, the first of them as follows: "
+            + " failed, starting with:  "
             + first.getValue().getMessage()
-            + " (result() has what became of each key)",
+            + " (result() has each key's outcome)",
         result);
   }
 }
