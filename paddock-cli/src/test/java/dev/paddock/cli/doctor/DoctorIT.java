@@ -301,7 +301,7 @@ final class DoctorIT {
           .contains("it is a Sentinel", "redis-sentinel://" + mistaken + "/0#mymaster")
           .doesNotContain("OK ", "persistence");
       assertThat(Ran.run(new LeaseCommand(), "show", "x", "--redis", "redis://" + mistaken).err())
-          .contains("is a Sentinel, which stores no data");
+          .contains("is a Sentinel, which keeps no data");
 
       group.sentinels().get(0).kill();
       Ran ran = doctor("--redis", group.uri(), "--for", "cache");
