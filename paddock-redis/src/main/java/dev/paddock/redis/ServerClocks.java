@@ -14,7 +14,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates each server's time from its replies and this process's monotonic clock. */
+/**
+ * Estimates each server's time from its replies and this process's monotonic clock.
+ *
+ * <p>The estimate is accurate to about one round trip. It lets a hit be a plain GET, but only the
+ * server's own clock decides who loads.
+ */
 final class ServerClocks {
   /*
    * If a request is sent at t0 and its reply arrives at t1 with the server time S, the server's

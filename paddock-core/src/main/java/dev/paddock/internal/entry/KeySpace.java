@@ -13,7 +13,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The store keys of one cache. Keeps them apart from those of caches with overlapping prefixes. */
+/**
+ * The store keys of one cache. Keeps them apart from those of caches with overlapping prefixes.
+ *
+ * <p>The prefixes of two caches may overlap, because their keys might never collide, and escaping
+ * keys would orphan stored values. Collisions between separate {@code Paddock} objects are not
+ * detected.
+ */
 public final class KeySpace {
   private static final int MAX_REMEMBERED = 1024;
 

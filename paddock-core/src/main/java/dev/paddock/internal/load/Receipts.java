@@ -21,6 +21,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
  *
  * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch it, so
  * it can be lost to Redis's eviction policy, or expire before a value with a time to idle.
+ *
+ * <p>There is also none for a TTL of 100 ms or less, or a minute after a load stored nothing. A
+ * transaction's commit removes the receipt of a value that was loaded since its eviction, and
+ * callers that were about to confirm that value then take it.
  */
 final class Receipts {
   /** How many receipts of loads without waiters may exist at a time. */

@@ -16,6 +16,10 @@ package dev.paddock.spring.boot;
  * and loads in progress finish. It lasts until the next switch or a restart. A Spring Cloud refresh
  * can reduce protection further, but never restores protection that was switched off here. The
  * caches of {@link PaddockCacheManager} are always protected. All methods are thread-safe.
+ *
+ * <p>After a switch, failed writes are still replayed, and a replay does not delete a later put.
+ * Writes also keep revoking leases in the background, because other instances may still be
+ * protected.
  */
 public interface PaddockSwitch {
   /** Returns the current mode of the cache or cache-aside with this name. */

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Draws the steps on one cache. Uniformly random steps rarely form a race, so a scene follows an
  * outline, with random steps in between. Most steps use one key of one tenant on one instance.
+ *
+ * <p>Scenes mix reads, puts, evictions and clears with slow, failing and cancelled loads, also in
+ * transactions that commit, roll back or fail at the commit. Plain deletes come singly, in bursts,
+ * before a commit, after an eviction or from the cached method, but never during a fault.
  */
 final class Scene {
   private static final String HOT = "a";

@@ -11,7 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the events of protected caches for the report, which must work without Micrometer. */
+/**
+ * Counts the events of protected caches for the report, which must work without Micrometer.
+ *
+ * <p>A load that a transaction runs for itself counts like any other, and causes no warning or
+ * advice. Beside another load of its key, its meter has {@code cause=bypassed}.
+ */
 final class CacheCounts implements PaddockListener {
   private final Map<String, Counters> caches = new ConcurrentHashMap<>();
   final Reloads reloads = new Reloads(System::nanoTime);

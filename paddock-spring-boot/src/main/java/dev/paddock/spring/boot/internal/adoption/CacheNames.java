@@ -19,6 +19,10 @@ import org.springframework.data.redis.cache.RedisCache;
 /**
  * Finds the caches that their manager renames, as tenant managers do. It learns the mapping by
  * comparing an annotation's names with the caches that a call resolves.
+ *
+ * <p>It looks behind a decorator only once the declared name has a property or has been switched.
+ * Until then, the report lists a tenant separately if the decorator hides its name, and lists
+ * renamed caches beyond 10,000 as {@code (other)}.
  */
 public final class CacheNames {
   private final PaddockProperties properties;
