@@ -191,7 +191,7 @@ final class AdoptedRefreshes implements Refreshes {
     }
 
     @Override
-    public boolean isForgotten() {
+    public boolean isAbandoned() {
       return !blocking && env.nanoTime() - startNanos > maxLoadNanos;
     }
 

@@ -12,8 +12,8 @@ import dev.paddock.Codec;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Limits;
-import dev.paddock.internal.aside.AsideFront;
 import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.aside.DefaultCacheAside;
 import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
@@ -57,7 +57,7 @@ public final class StoreAside<V> implements Deleter {
   public static <V> CacheAside<String, V> of(
       Cache<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
     StoreAside<V> aside = new StoreAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
-    return new AsideFront<>(aside::key);
+    return new DefaultCacheAside<>(aside::key);
   }
 
   private AsideKey<V> key(String key) {

@@ -17,7 +17,7 @@ public final class RunningRefreshes {
     /**
      * Returns whether the refresh no longer counts, because it holds no thread and may never end.
      */
-    boolean isForgotten();
+    boolean isAbandoned();
   }
 
   private static final int MAX = 8;
@@ -26,7 +26,7 @@ public final class RunningRefreshes {
 
   public boolean hasRoom() {
     if (running.size() >= MAX) {
-      running.removeIf(Refresh::isForgotten);
+      running.removeIf(Refresh::isAbandoned);
     }
     return running.size() < MAX;
   }

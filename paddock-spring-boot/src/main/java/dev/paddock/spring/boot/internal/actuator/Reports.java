@@ -98,7 +98,7 @@ final class Reports {
             : Advice.of(
                 profile(name, false, parts, ProtectionMode.ON, config.timeToLive(), true), stats);
     return new CacheReport(
-        parts, false, ProtectionMode.ON, CacheOptions.inForce(config), stats, advice);
+        parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
   /** Reports on an adopted cache. Its engines share event counts, but not observe-mode counts. */

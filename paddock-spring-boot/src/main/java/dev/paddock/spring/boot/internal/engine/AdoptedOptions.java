@@ -132,7 +132,7 @@ public final class AdoptedOptions {
    */
   public Map<String, Object> inForce(
       CacheConfiguration<?, ?> engine, boolean coordinated, boolean mayRefresh) {
-    Map<String, Object> settings = CacheOptions.inForce(engine);
+    Map<String, Object> settings = CacheOptions.effectiveSettings(engine);
     settings.keySet().removeIf(each -> !NAMES.contains(each) && !OWN_NAMES.contains(each));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
     if (!hasMaxWait) {

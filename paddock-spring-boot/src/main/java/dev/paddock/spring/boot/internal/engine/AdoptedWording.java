@@ -51,7 +51,7 @@ final class AdoptedWording extends PropertyWording {
   }
 
   @Override
-  protected boolean takes(String property) {
+  protected boolean supports(String property) {
     return isCoordinatedOnly()
         ? AdoptedOptions.NAMES.contains(property)
             && !AdoptedOptions.NOT_COORDINATED.contains(property)

@@ -69,7 +69,7 @@ public final class ProtectionSwitch
     }
 
     @Nullable ProtectionMode own(String cache) {
-      return byName.getOrDefault(cache, byVariable.get(NamedSettings.letters(cache)));
+      return byName.getOrDefault(cache, byVariable.get(NamedSettings.normalize(cache)));
     }
 
     ProtectionMode get(List<String> names) {

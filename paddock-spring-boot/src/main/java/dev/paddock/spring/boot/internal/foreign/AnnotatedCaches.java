@@ -44,7 +44,8 @@ final class AnnotatedCaches {
     }
     for (CacheManager manager : managers.getOrDefault(name, Set.of())) {
       try {
-        Cache declared = ForeignCaches.<@Nullable Cache>unobserved(() -> manager.getCache(name));
+        Cache declared =
+            ForeignCaches.<@Nullable Cache>withoutInterception(() -> manager.getCache(name));
         if (declared != null) {
           onRead(name, declared);
         }

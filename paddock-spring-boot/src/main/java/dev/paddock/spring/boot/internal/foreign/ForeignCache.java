@@ -68,7 +68,8 @@ public final class ForeignCache implements CommitRevocations.Target {
     Bypass bypass = bypass();
     Observation observation = bypass == null ? null : bypass.observation();
     if (observation != null) {
-      observation.check(() -> ForeignCaches.<@Nullable Object>unobserved(() -> cache.get(key)));
+      observation.check(
+          () -> ForeignCaches.<@Nullable Object>withoutInterception(() -> cache.get(key)));
     }
   }
 
@@ -124,7 +125,7 @@ public final class ForeignCache implements CommitRevocations.Target {
   Cache.@Nullable ValueWrapper readAgain(Object key) {
     shared.annotated().onRead(adopted.engine().name(), cache);
     try {
-      return ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(() -> cache.get(key));
+      return ForeignCaches.<Cache.@Nullable ValueWrapper>withoutInterception(() -> cache.get(key));
     } catch (RuntimeException e) {
       behavior().onFailedRead();
       if (e instanceof DataAccessException && FactoryRoute.isOutage(e)) {
@@ -155,7 +156,7 @@ public final class ForeignCache implements CommitRevocations.Target {
   /** Removes a value without revoking the lease of the load that replaces it. */
   void undo(Object key) {
     try {
-      ForeignCaches.unobserved(
+      ForeignCaches.withoutInterception(
           () -> {
             if (transactionAware) {
               return cache.evictIfPresent(key);
@@ -197,7 +198,7 @@ public final class ForeignCache implements CommitRevocations.Target {
           store().commandTimeout());
       CommitRevocations.add(this, range);
     }
-    return ForeignCaches.unobserved(write);
+    return ForeignCaches.withoutInterception(write);
   }
 
   private @Nullable KeyRange range(@Nullable Object key) {

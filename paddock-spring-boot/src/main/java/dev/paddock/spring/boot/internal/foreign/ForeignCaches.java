@@ -53,7 +53,7 @@ public final class ForeignCaches {
           SPRING + "transaction.TransactionAwareCacheDecorator",
           SPRING + "transaction.TransactionAwareCacheManagerProxy");
 
-  private static final ThreadLocal<@Nullable Boolean> UNOBSERVED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Boolean> NOT_INTERCEPTED = new ThreadLocal<>();
 
   private enum Kind {
     OTHER,
@@ -225,17 +225,17 @@ public final class ForeignCaches {
   }
 
   /** Runs a task whose cache calls {@link ForeignProxies} does not intercept. */
-  public static <T extends @Nullable Object> T unobserved(Supplier<T> task) {
-    Boolean outer = UNOBSERVED.get();
-    UNOBSERVED.set(true);
+  public static <T extends @Nullable Object> T withoutInterception(Supplier<T> task) {
+    Boolean outer = NOT_INTERCEPTED.get();
+    NOT_INTERCEPTED.set(true);
     try {
       return task.get();
     } finally {
-      UNOBSERVED.set(outer);
+      NOT_INTERCEPTED.set(outer);
     }
   }
 
-  static boolean isObserved() {
-    return UNOBSERVED.get() == null;
+  static boolean isIntercepting() {
+    return NOT_INTERCEPTED.get() == null;
   }
 }

@@ -60,7 +60,7 @@ public final class ForeignProxies {
 
   private @Nullable Object onManagerCall(MethodInvocation call) throws Throwable {
     Object result = call.proceed();
-    return result instanceof Cache cache && ForeignCaches.isObserved() && mayBeForeign(cache)
+    return result instanceof Cache cache && ForeignCaches.isIntercepting() && mayBeForeign(cache)
         ? proxies.computeIfAbsent(cache, plain -> proxy(plain, each -> onCacheCall(plain, each)))
         : result;
   }
@@ -88,7 +88,7 @@ public final class ForeignProxies {
           case "clear", "invalidate" -> args.length == 0;
           default -> false;
         };
-    ForeignCaches all = changes && ForeignCaches.isObserved() ? caches.get() : null;
+    ForeignCaches all = changes && ForeignCaches.isIntercepting() ? caches.get() : null;
     ForeignCache foreign = all == null ? null : all.find(cache);
     return foreign == null || foreign.isLocalLevel()
         ? call.proceed()

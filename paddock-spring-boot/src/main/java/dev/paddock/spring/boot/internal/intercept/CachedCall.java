@@ -217,7 +217,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       captureContext();
     }
     return found != null && atWriter.mayRefresh() && !OpenLoad.isDeeplyNested()
-        ? unlessDue(read, found, async)
+        ? missIfRefreshDue(read, found, async)
         : found;
   }
 
@@ -234,7 +234,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
-  private <T> @Nullable T unlessDue(Read read, T found, boolean async) {
+  private <T> @Nullable T missIfRefreshDue(Read read, T found, boolean async) {
     boolean inTransaction = TransactionSynchronizationManager.isActualTransactionActive();
     return (T)
         (async
@@ -431,7 +431,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     Caller asking = caller();
     ResultKind kind = ResultKind.of(method);
     if (kind == ResultKind.BLOCKING) {
-      return skipsProtection() ? callThrough() : loadBlocking();
+      return skipsProtection() ? callUnprotected() : loadBlocking();
     }
     AsyncResults results =
         new AsyncResults(
@@ -487,7 +487,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         && targets.stream().allMatch(target -> OpenLoad.skipsProtection(target.entry().engine()));
   }
 
-  private @Nullable Object callThrough() {
+  private @Nullable Object callUnprotected() {
     for (MethodLoad.Target target : targets) {
       // Paddock's own caches have not been read yet, because their load normally does that.
       Cache.ValueWrapper hit =

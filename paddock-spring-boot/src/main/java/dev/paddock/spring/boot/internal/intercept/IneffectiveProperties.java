@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import static dev.paddock.spring.boot.internal.settings.NamedSettings.letters;
+import static dev.paddock.spring.boot.internal.settings.NamedSettings.normalize;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
@@ -106,7 +106,7 @@ final class IneffectiveProperties {
       }
     }
     for (Variable variable : NamedSettings.variables(properties)) {
-      if (known.stream().noneMatch(name -> letters(name).equals(variable.cache()))) {
+      if (known.stream().noneMatch(name -> normalize(name).equals(variable.cache()))) {
         findings.add(variable.name() + NO_CACHE);
       }
     }
@@ -239,7 +239,7 @@ final class IneffectiveProperties {
   private void checkUnknown(String name, Set<String> known) {
     String all = CacheOptions.property(name, "*");
     for (String cache : known) {
-      if (letters(cache).equals(letters(name))) {
+      if (normalize(cache).equals(normalize(name))) {
         findings.add(
             all
                 + " has no effect on the cache \""

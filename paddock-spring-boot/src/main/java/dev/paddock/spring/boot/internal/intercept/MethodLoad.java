@@ -108,7 +108,7 @@ final class MethodLoad {
       Cache.ValueWrapper current;
       try {
         current =
-            ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(
+            ForeignCaches.<Cache.@Nullable ValueWrapper>withoutInterception(
                 () -> shared.cache.get(shared.key));
       } catch (RuntimeException e) {
         current = null;

@@ -100,7 +100,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     // The interceptor sees its own writes, so it needs no proxies around foreign caches.
     Operation context =
         protection().foreign().isOn()
-            ? ForeignCaches.unobserved(() -> new Operation(metadata, args, target, call()))
+            ? ForeignCaches.withoutInterception(() -> new Operation(metadata, args, target, call()))
             : new Operation(metadata, args, target, call());
     for (Cache cache : context.caches()) {
       protection().prepare(cache, operation, method, targetClass);
@@ -121,7 +121,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> method) {
     CachedCall call = call();
     OpenLoad outer = OpenLoad.current();
-    Callable<T> loader = traced(method);
+    Callable<T> loader = withTracing(method);
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign != null) {
       return foreign.skipsProtection()
@@ -200,7 +200,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   /** Gives a {@code sync} method a tracing span if the cache runs it as a protected load. */
-  private static <T> Callable<T> traced(Callable<T> method) {
+  private static <T> Callable<T> withTracing(Callable<T> method) {
     OpenLoad outer = OpenLoad.current();
     CachedCall call = call();
     return () -> {
@@ -220,7 +220,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     CachedCall call = call();
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign != null) {
-      Callable<T> method = traced(loader);
+      Callable<T> method = withTracing(loader);
       return foreign.skipsProtection()
           ? cache.get(key, loader)
           : call.getOrLoad(foreign, key, () -> cache.get(key, method));
@@ -461,7 +461,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     @Override
     protected Collection<? extends Cache> getCaches() {
       if (getOperation() instanceof CachePutOperation) {
-        return hooked(call);
+        return hookedCaches(call);
       }
       if (Capabilities.LOOKUP_HOOKS || !isCacheable()) {
         return caches();
@@ -469,10 +469,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       ResultKind kind = ResultKind.of(getMethod());
       return kind == ResultKind.UNSUPPORTED || (kind == ResultKind.BLOCKING && !isSync())
           ? caches()
-          : hooked(null);
+          : hookedCaches(null);
     }
 
-    private List<HookedCache> hooked(@Nullable CachedCall updating) {
+    private List<HookedCache> hookedCaches(@Nullable CachedCall updating) {
       return caches().stream()
           .map(cache -> new HookedCache(cache, ProtectingCacheInterceptor.this, updating))
           .toList();

@@ -259,10 +259,10 @@ public final class CacheOptions {
   }
 
   /** Returns a cache's effective settings by property name, omitting unset and unlimited ones. */
-  public static Map<String, Object> inForce(CacheConfiguration<?, ?> configuration) {
+  public static Map<String, Object> effectiveSettings(CacheConfiguration<?, ?> configuration) {
     Map<String, Object> settings = new TreeMap<>();
     for (Option<?> option : ALL) {
-      Object value = option.inForce.apply(configuration);
+      Object value = option.effectiveValue.apply(configuration);
       if (value instanceof Duration duration) {
         settings.put(option.name, duration.toString());
       } else if (value != null && !value.equals(Integer.MAX_VALUE)) {
@@ -454,7 +454,7 @@ public final class CacheOptions {
       String name,
       Function<CacheSettings, @Nullable T> value,
       BiConsumer<CacheBuilder<Object, Object>, T> setter,
-      Function<CacheConfiguration<?, ?>, @Nullable Object> inForce) {
+      Function<CacheConfiguration<?, ?>, @Nullable Object> effectiveValue) {
 
     void apply(
         String cache,

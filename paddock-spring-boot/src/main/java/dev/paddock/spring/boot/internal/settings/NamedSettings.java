@@ -21,7 +21,7 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   /**
    * An environment variable that sets one property.
    *
-   * @param cache the {@link #letters} of the names that it applies to
+   * @param cache the {@link #normalize} of the names that it applies to
    */
   public record Variable(String name, String cache, CacheSettings settings) {}
 
@@ -45,12 +45,12 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
     if (all.isEmpty()) {
       return all;
     }
-    String letters = letters(cache);
+    String letters = normalize(cache);
     return all.stream().filter(each -> each.cache.equals(letters)).toList();
   }
 
   /** Returns the letters and digits of a name, in lower case. */
-  public static String letters(String name) {
+  public static String normalize(String name) {
     StringBuilder letters = new StringBuilder();
     name.codePoints()
         .filter(Character::isLetterOrDigit)

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.settings;
 
-import static dev.paddock.spring.boot.internal.settings.NamedSettings.letters;
+import static dev.paddock.spring.boot.internal.settings.NamedSettings.normalize;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
@@ -305,8 +305,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       for (int end = name.startsWith(CACHES) ? name.indexOf('_', CACHES.length()) : -1;
           end > 0;
           end = name.indexOf('_', end + 1)) {
-        String cache = letters(name.substring(CACHES.length(), end));
-        String property = letters(name.substring(end));
+        String cache = normalize(name.substring(CACHES.length(), end));
+        String property = normalize(name.substring(end));
         Handler handler = new Handler(BindHandler.DEFAULT, environment, log);
         handler.variable = name;
         try {
@@ -335,7 +335,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         NamedSettings caches,
         List<ConfigurationPropertySource> above) {
       return caches.keySet().stream()
-          .filter(key -> letters(key).equals(cache))
+          .filter(key -> normalize(key).equals(cache))
           .flatMap(key -> Stream.of("." + cache, "[" + key + "]"))
           .map(key -> ConfigurationPropertyName.adapt("paddock.caches" + key + "." + property, '.'))
           .anyMatch(

@@ -43,7 +43,7 @@ public class PropertyWording extends Wording {
   }
 
   /** Returns whether a cache property has an effect on this kind of cache. */
-  protected boolean takes(String property) {
+  protected boolean supports(String property) {
     return true;
   }
 
@@ -68,7 +68,7 @@ public class PropertyWording extends Wording {
     if (target == null) {
       return term;
     }
-    return takes(name) ? target : null;
+    return supports(name) ? target : null;
   }
 
   @Override

@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.template;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
-import dev.paddock.internal.aside.AsideFront;
+import dev.paddock.internal.aside.DefaultCacheAside;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
@@ -84,7 +84,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     Duration configured = new AdoptedOptions(name, properties).timeToLive();
     Duration ttl =
         configured == null || configured.compareTo(Duration.ofMillis(1)) < 0 ? null : configured;
-    return new AsideFront<>(key -> keyOf(name, ttl, template, key));
+    return new DefaultCacheAside<>(key -> keyOf(name, ttl, template, key));
   }
 
   private <K, V> TemplateKey<K, V> keyOf(

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * Implements {@link CacheAside} for all Redis clients. It checks the arguments, and delegates each
  * call to a read or write operation.
  */
-public final class AsideFront<K, V> implements CacheAside<K, V> {
+public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
 
   private static final ValuePolicy<Object> ANY = ValuePolicy.of(Object.class);
 
   private final Function<K, AsideKey<V>> keys;
 
-  public AsideFront(Function<K, AsideKey<V>> keys) {
+  public DefaultCacheAside(Function<K, AsideKey<V>> keys) {
     this.keys = keys;
   }
 
