@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.AdoptableCacheWriter;
+import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
@@ -28,9 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -180,16 +179,14 @@ final class AdoptedLifecycleIT {
 
   @Test
   void redisThatHangsAtTheStart_isNotAwaited_andTheFirstLoadTakesALease() {
-    Logger logger = Logger.getLogger("dev.paddock");
-    List<String> messages = new CopyOnWriteArrayList<>();
-    logger.setFilter(record -> messages.add(record.getMessage()));
     redis.pause();
-    try (Instance app =
-        new Instance(
-            redis.port(),
-            AdoptedLifecycleIT::useDefaultsForConnecting,
-            ADOPTED,
-            "spring.data.redis.timeout=1h")) {
+    try (EngineLog log = new EngineLog();
+        Instance app =
+            new Instance(
+                redis.port(),
+                AdoptedLifecycleIT::useDefaultsForConnecting,
+                ADOPTED,
+                "spring.data.redis.timeout=1h")) {
       redis.resume();
 
       String keysDuringLoad =
@@ -198,9 +195,8 @@ final class AdoptedLifecycleIT {
       assertThat(keysDuringLoad).isEqualTo("1");
       assertThat(Protection.problems(app.context.getBeanFactory())).isEmpty();
       // A startup that had waited would have given up on its first attempt.
-      assertThat(messages).noneMatch(message -> message.contains("started without the store"));
+      assertThat(log.lines()).noneMatch(message -> message.contains("started without the store"));
     } finally {
-      logger.setFilter(null);
       redis.resume();
     }
   }
@@ -268,19 +264,14 @@ final class AdoptedLifecycleIT {
 
   @Test
   void evictionOnAStoppedFactory_blamesNoAcl() {
-    // A SpringApplication that has closed leaves java.util.logging without a handler.
-    Logger logger = Logger.getLogger("dev.paddock");
-    List<String> messages = new CopyOnWriteArrayList<>();
-    logger.setFilter(record -> messages.add(record.getMessage()));
-    try (Instance app = new Instance(redis.port(), ADOPTED)) {
+    try (EngineLog log = new EngineLog();
+        Instance app = new Instance(redis.port(), ADOPTED)) {
       ((Lifecycle) app.context.getBean(RedisConnectionFactory.class)).stop();
 
       assertThatIllegalStateException().isThrownBy(() -> app.cache("books").evictIfPresent("1"));
 
-      eventually(() -> messages.toString().contains("will be replayed"));
-      assertThat(messages).noneMatch(message -> message.contains("ACL"));
-    } finally {
-      logger.setFilter(null);
+      log.awaitLine("will be replayed");
+      assertThat(log.lines()).noneMatch(message -> message.contains("ACL"));
     }
   }
 

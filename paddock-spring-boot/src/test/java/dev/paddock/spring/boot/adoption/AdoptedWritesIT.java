@@ -349,7 +349,7 @@ final class AdoptedWritesIT {
     redis.console().command("SET", "books::1", "from an older release");
     HeldQuery query = new HeldQuery(() -> "Tides");
 
-    var calls = Instance.herd(4, library -> shape.read(library, "1", query), app);
+    var calls = Instance.herd(4, query, library -> shape.read(library, "1", query), app);
     query.release();
 
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");

@@ -237,7 +237,7 @@ final class AdoptionIT {
         start(context -> context.registerBean(ProxyFactoryBean.class, () -> factory), ADOPTED);
     Titles titles = instance.context.getBean(Titles.class);
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls = Instance.herd(4, library -> titles.findById("1", query), instance);
+    var calls = Instance.herd(4, query, library -> titles.findById("1", query), instance);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(1);
@@ -450,7 +450,7 @@ final class AdoptionIT {
     Feeds feeds = instance.context.getBean(Feeds.class);
     assertThat(log.getAll()).doesNotContain("Feeds.future", "Feeds.mono");
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls = Instance.herd(4, library -> feeds.future("1", query).join(), instance);
+    var calls = Instance.herd(4, query, library -> feeds.future("1", query).join(), instance);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(1);
@@ -782,6 +782,7 @@ final class AdoptionIT {
     var calls =
         Instance.herd(
             4,
+            query,
             library -> Instance.TRANSACTION.execute(status -> library.find("1", query)),
             instance);
     query.release();
@@ -836,7 +837,7 @@ final class AdoptionIT {
         .setErrorHandler(new LoggingCacheErrorHandler());
     redis.console().command("SET", "books::1", "from an older release");
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls = Instance.herd(4, library -> library.find("1", query), instance);
+    var calls = Instance.herd(4, query, library -> library.find("1", query), instance);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(instance.cache("books").get("1", String.class)).isEqualTo("Tides");

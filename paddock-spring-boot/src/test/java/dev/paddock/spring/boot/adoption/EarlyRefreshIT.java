@@ -10,6 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.redis.AdoptedForm;
+import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
@@ -23,9 +24,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -235,24 +233,9 @@ final class EarlyRefreshIT {
 
   @Test
   void methodThatIsOnlyCalledInTransactions_getsOneWarning() {
-    List<String> warnings = new ArrayList<>();
-    Handler handler =
-        new Handler() {
-          @Override
-          public void publish(LogRecord record) {
-            warnings.add(record.getMessage());
-          }
-
-          @Override
-          public void flush() {}
-
-          @Override
-          public void close() {}
-        };
-    Logger logger = Logger.getLogger("dev.paddock");
-    logger.addHandler(handler);
     due(Shape.PLAIN);
-    try (Instance fresh = new Instance(redis.port(), REFRESHING)) {
+    try (EngineLog log = new EngineLog();
+        Instance fresh = new Instance(redis.port(), REFRESHING)) {
       fresh.library.sync(id, () -> "old");
       Instance.TRANSACTION.executeWithoutResult(
           status -> {
@@ -261,15 +244,13 @@ final class EarlyRefreshIT {
               fresh.library.sync(id, () -> "new");
             }
           });
-    } finally {
-      logger.removeHandler(handler);
-    }
 
-    assertThat(warnings)
-        .filteredOn(warning -> warning.contains("only been called inside transactions"))
-        .singleElement()
-        .asString()
-        .contains("Library.find");
+      assertThat(log.lines())
+          .filteredOn(warning -> warning.contains("only been called inside transactions"))
+          .singleElement()
+          .asString()
+          .contains("Library.find");
+    }
   }
 
   @ParameterizedTest

@@ -904,7 +904,7 @@ final class CacheAsideIT {
             });
         fault.run();
         HeldQuery query = new HeldQuery(() -> "loaded");
-        var calls = Instance.herd(4, library -> aside.get("k", TTL, query::get), app);
+        var calls = Instance.herd(4, query, library -> aside.get("k", TTL, query::get), app);
         query.release();
         assertThat(calls).extracting(CompletableFuture::join).containsOnly("loaded");
         assertThat(query.runs()).isEqualTo(1);

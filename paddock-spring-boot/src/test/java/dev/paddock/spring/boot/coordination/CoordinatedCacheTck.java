@@ -66,7 +66,7 @@ abstract class CoordinatedCacheTck {
   void nullValue_isSharedThroughTheCache(Shape shape) {
     String id = newId();
     HeldQuery query = new HeldQuery(() -> null);
-    var calls = Instance.herd(6, library -> shape.read(library, id, query), here, there);
+    var calls = Instance.herd(6, query, library -> shape.read(library, id, query), here, there);
     query.release();
 
     assertThat(calls).extracting(CompletableFuture::join).containsOnlyNulls();

@@ -49,12 +49,8 @@ final class CoordinatedLatePutIT {
     HeldQuery query = new HeldQuery(() -> "shared");
     var first = later(() -> loader.library.find(id, query));
     query.awaitRuns(1);
-    int waits = waiter.waits();
     var second = later(() -> waiter.library.find(id, () -> "its own"));
-    Instance.eventually(() -> waiter.waits() > waits);
-    // A load that ends in the millisecond of a miss counts as having ended before it.
-    long missed = System.currentTimeMillis();
-    Instance.eventually(() -> System.currentTimeMillis() > missed);
+    Instance.awaitWaiters(1, waiter);
     query.release();
     first.join();
     return second.join();

@@ -23,7 +23,6 @@ import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.testkit.RedisServerProcess;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -185,6 +184,7 @@ final class CoordinationIT {
       var calls =
           Instance.herd(
               6,
+              query,
               library -> {
                 Library.TENANT.set("tenant" + tenants.incrementAndGet());
                 return List.of(
@@ -203,15 +203,6 @@ final class CoordinationIT {
     }
   }
 
-  private static long subscribersOfTheOnlyChannel() {
-    List<?> channels = (List<?>) redis.console().command("PUBSUB", "CHANNELS");
-    if (channels.size() != 1) {
-      return 0;
-    }
-    String channel = new String((byte[]) channels.get(0), StandardCharsets.UTF_8);
-    return (Long) ((List<?>) redis.console().command("PUBSUB", "NUMSUB", channel)).get(1);
-  }
-
   @Test
   void localCache_isLoadedByAllInstancesConcurrently_andThenNotWaitedFor(CapturedOutput log) {
     Instance[] fleet =
@@ -228,10 +219,8 @@ final class CoordinationIT {
         calls.add(later(() -> instance.library.find(key, others)));
       }
       awaitWaiters(4, fleet);
-      // An instance counts only a signal that reaches it, and that is later than its miss.
-      long missedMillis = System.currentTimeMillis();
-      Instance.eventually(
-          () -> subscribersOfTheOnlyChannel() == 2 && System.currentTimeMillis() > missedMillis);
+      // An instance counts only a signal that reaches it.
+      Instance.awaitSubscribers(2, redis);
       first.release();
 
       others.awaitRuns(2);
@@ -522,7 +511,8 @@ final class CoordinationIT {
             COORDINATE);
     Searches searches = instance.context.getBean(Searches.class);
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls = Instance.herd(3, library -> searches.find(new Criteria(id), query), instance);
+    var calls =
+        Instance.herd(3, query, library -> searches.find(new Criteria(id), query), instance);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(1);
@@ -589,7 +579,7 @@ final class CoordinationIT {
           new Instance(own.port(), manager(any -> inMap(values)), properties)) {
         instance.library.find(id, () -> "Tides");
         HeldQuery query = new HeldQuery(() -> "Tides");
-        var calls = Instance.herd(3, library -> library.find(id + "held", query), instance);
+        var calls = Instance.herd(3, query, library -> library.find(id + "held", query), instance);
         own.pause();
         query.release();
         assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");

@@ -156,7 +156,7 @@ final class LoadLimitIT {
     Instance app = start(mode);
     HeldQuery vetoed = new HeldQuery(() -> "draft");
     // Their arguments differ, so no caller may use another's vetoed result.
-    var calls = Instance.herd(6, library -> library.unless("1", vetoed::get), app);
+    var calls = Instance.herd(6, vetoed, library -> library.unless("1", vetoed::get), app);
     for (int run = 1; run <= calls.size(); run++) {
       vetoed.awaitRuns(run);
       Instance.awaitWaiters(calls.size() - run, app);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
@@ -17,7 +18,6 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
-import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -64,32 +64,26 @@ final class OverloadExceptionsIT {
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, "paddock.enabled=true"})
   void unlistedType_isNamedInTheWarning_withTheProperty(String mode) {
-    CompletableFuture<String> warning = new CompletableFuture<>();
-    Logger engine = Logger.getLogger("dev.paddock");
-    engine.setFilter(
-        line -> !line.getMessage().contains("keep failing") || warning.complete(line.getMessage()));
     Library.Query failing =
         () -> {
           LockSupport.parkNanos(20_000_000);
           throw new UncheckedIOException(new EOFException());
         };
-    try (Instance app = new Instance(REDIS.port(), mode).allowHedges()) {
-      Instance.eventually(
-          () -> {
-            IntStream.range(0, 8)
-                .mapToObj(
-                    i -> Library.later(() -> catchThrowable(() -> app.library.find("2", failing))))
-                .toList()
-                .forEach(CompletableFuture::join);
-            return warning.isDone();
-          });
-    } finally {
-      engine.setFilter(null);
-    }
+    try (EngineLog log = new EngineLog();
+        Instance app = new Instance(REDIS.port(), mode).allowHedges()) {
+      Runnable herd =
+          () ->
+              IntStream.range(0, 8)
+                  .mapToObj(
+                      i ->
+                          Library.later(() -> catchThrowable(() -> app.library.find("2", failing))))
+                  .toList()
+                  .forEach(CompletableFuture::join);
 
-    assertThat(warning.join())
-        .contains("with java.io.UncheckedIOException, caused by java.io.EOFException.")
-        .contains("add the type to paddock.caches.books.overload-exceptions.");
+      assertThat(log.repeatUntilLine("keep failing", herd))
+          .contains("with java.io.UncheckedIOException, caused by java.io.EOFException.")
+          .contains("add the type to paddock.caches.books.overload-exceptions.");
+    }
   }
 
   @ParameterizedTest

@@ -141,7 +141,7 @@ final class ProtectedMethodsIT {
   @EnumSource
   void vetoedResult_makesTheWaitersOfEveryInstanceRunTheirOwnMethod(Mode mode) {
     HeldQuery query = new HeldQuery(() -> "draft");
-    var calls = Instance.herd(6, library -> library.list(id, query).remove(0), mode.fleet());
+    var calls = Instance.herd(6, query, library -> library.list(id, query).remove(0), mode.fleet());
 
     query.releaseOne();
     query.awaitRuns(6);
@@ -197,7 +197,7 @@ final class ProtectedMethodsIT {
   void vetoedNull_ofAnOlderLoad_doesNotHideANewRow(Mode mode) {
     AtomicBoolean first = new AtomicBoolean(true);
     HeldQuery query = new HeldQuery(() -> first.getAndSet(false) ? null : "Tides");
-    var calls = Instance.herd(6, library -> library.unless(id, query), mode.first());
+    var calls = Instance.herd(6, query, library -> library.unless(id, query), mode.first());
     query.releaseOne();
     query.awaitRuns(6);
     query.release();

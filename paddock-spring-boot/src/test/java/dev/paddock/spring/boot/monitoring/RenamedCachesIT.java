@@ -155,7 +155,7 @@ final class RenamedCachesIT {
   void switchOfTheDeclaredName_releasesWaiters() {
     start(Kind.ADOPTED);
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls = Instance.herd(4, library -> library.find("1", query), app);
+    var calls = Instance.herd(4, query, library -> library.find("1", query), app);
 
     endpoint.switchOne("books", "off");
 

@@ -138,7 +138,7 @@ final class AdoptedOutageIT {
       if (shape.isBlocking() || client.equals("lettuce")) {
         readErrors.clear();
         HeldQuery query = new HeldQuery(() -> "Tides");
-        var calls = Instance.herd(4, library -> shape.read(library, "1", query), app);
+        var calls = Instance.herd(4, query, library -> shape.read(library, "1", query), app);
         query.release();
         // The LIST shape empties its result, so a shared instance would fail here.
         assertThat(calls).as("%s", shape).extracting(CompletableFuture::join).containsOnly("Tides");
@@ -190,7 +190,7 @@ final class AdoptedOutageIT {
     redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
     app.library.evict("1");
     HeldQuery query = new HeldQuery(() -> "new");
-    var calls = Instance.herd(4, library -> library.find("1", query), app);
+    var calls = Instance.herd(4, query, library -> library.find("1", query), app);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("new");
     assertThat(query.runs()).isEqualTo(1);
@@ -216,7 +216,8 @@ final class AdoptedOutageIT {
     TransactionTemplate snapshot = new TransactionTemplate(manager);
     snapshot.setIsolationLevel(TransactionTemplate.ISOLATION_REPEATABLE_READ);
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls = Instance.herd(4, library -> snapshot.execute(tx -> library.find("1", query)), app);
+    var calls =
+        Instance.herd(4, query, library -> snapshot.execute(tx -> library.find("1", query)), app);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(1);
@@ -291,7 +292,7 @@ final class AdoptedOutageIT {
       readErrors.clear();
       writeErrors.clear();
       HeldQuery query = new HeldQuery(() -> "Tides");
-      var calls = Instance.herd(4, library -> library.twoCaches("2", query), app);
+      var calls = Instance.herd(4, query, library -> library.twoCaches("2", query), app);
       query.release();
       assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
       assertThat(readErrors).hasSize(8).allMatch(AdoptedOutageIT::wasNotSent);

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxState;
+import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.internal.intercept.Protection;
@@ -29,9 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
-import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -230,10 +229,8 @@ final class OutboxDeliveryIT {
     prices.change(byOtherLease.get(false).get(0));
     awaitSettled();
 
-    List<String> logged = new CopyOnWriteArrayList<>();
-    Logger logger = Logger.getLogger("dev.paddock");
-    logger.setFilter(record -> logged.add(record.getMessage()));
-    started.push(() -> logger.setFilter(null));
+    EngineLog log = new EngineLog();
+    started.push(log);
 
     hung.pause();
     try {
@@ -246,11 +243,11 @@ final class OutboxDeliveryIT {
 
       awaitSettled();
       eventually(() -> "kept".equals(cached(ids.get(1))) && "kept".equals(cached(ids.get(2))));
-      assertThat(logged).filteredOn(line -> line.startsWith(BYPASSED)).hasSize(1);
+      assertThat(log.lines()).filteredOn(line -> line.startsWith("WARNING " + BYPASSED)).hasSize(1);
     } finally {
       hung.resume();
     }
-    eventually(() -> logged.stream().anyMatch(line -> line.startsWith("The outbox uses the hash")));
+    log.awaitLine("INFO The outbox uses the hash");
   }
 
   @Test

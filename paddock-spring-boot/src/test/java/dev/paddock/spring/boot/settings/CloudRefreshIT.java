@@ -117,7 +117,7 @@ final class CloudRefreshIT {
       refresh(app, "paddock.defaults.max-wait=-1s", "paddock.caches.late.load-limit=undefined");
 
       HeldQuery query = new HeldQuery(() -> "Tides");
-      var calls = Instance.herd(4, library -> app.cache("late").get(mode, query::get), app);
+      var calls = Instance.herd(4, query, library -> app.cache("late").get(mode, query::get), app);
       query.release();
 
       assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
