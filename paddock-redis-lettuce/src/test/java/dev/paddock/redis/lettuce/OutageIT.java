@@ -114,6 +114,11 @@ final class OutageIT {
   private void outage(Runnable begin, Runnable end) throws InterruptedException {
     startCallers();
     awaitAnswers(2 * CALLERS);
+    // These answers can all come before the last key is loaded.
+    Awaitility.await()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> loads.size() == KEYS);
     for (int i = 0; i < KEYS; i++) {
       assertThat(loads.get("before" + i)).as("before%s", i).hasValue(1);
     }

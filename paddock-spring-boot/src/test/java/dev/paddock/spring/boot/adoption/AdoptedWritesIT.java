@@ -135,6 +135,7 @@ final class AdoptedWritesIT {
     old.release();
     assertThat(load.join()).isEqualTo("old");
     assertThat(reader.library.find("1", () -> "new")).isEqualTo("new");
+    writer.awaitIdle();
     assertThat(cached(reader, "2")).isEqualTo("put");
   }
 

@@ -798,6 +798,7 @@ final class AdoptionIT {
               .isEqualTo("committed");
           status.setRollbackOnly();
         });
+    instance.awaitIdle();
     assertThat(instance.library.find("2", () -> "cold")).isEqualTo("committed");
   }
 

@@ -160,6 +160,10 @@ final class WaitingIT {
 
     var outer = library.future(id, () -> library.find(id, () -> "inner") + " outer");
     eventually(outer::isDone);
+    if (mode.equals(Instance.ADOPTED)) {
+      // The inner result is a hit until the background fill replaces it.
+      instance(mode).awaitIdle();
+    }
 
     assertThat(library.find(id, () -> "uncached")).isEqualTo("inner outer");
   }

@@ -107,9 +107,12 @@ final class ReplayIT {
         assertThat(shape.read(here, id, () -> "new")).as("%s", shape).isEqualTo("new");
       }
       eventually(() -> pending() == 1);
-      assertThat(PaddockHealth.of(app.context.getBeanFactory()).details())
-          .asString()
-          .contains("INVALIDATIONS_QUEUED");
+      eventually(
+          () ->
+              PaddockHealth.of(app.context.getBeanFactory())
+                  .details()
+                  .toString()
+                  .contains("INVALIDATIONS_QUEUED"));
       assertThat(there.cache("books").get(id, String.class)).isEqualTo("old");
 
       rejectWrites(false);
@@ -212,6 +215,7 @@ final class ReplayIT {
     redis.console().command("SET", "session", "not a cache entry");
     List<String> ids = List.of("1", "2", "3");
     ids.forEach(id -> library.find(id, () -> "old"));
+    started.forEach(Instance::awaitIdle);
     rejectWrites(true);
     ids.forEach(id -> library.save(id, "new"));
     eventually(() -> count("overflow") > 0 && count("overflow") + count("queued") == 3);
