@@ -43,7 +43,7 @@ final class CacheFinalChecks {
       if (!world.isOver()) {
         world.violate(
             Invariant.I6,
-            "after all was well: loads " + world.runningLoads() + ", open " + world.allOpen());
+            "after recovery: loads " + world.runningLoads() + ", open " + world.allOpen());
       }
       return;
     }
@@ -96,7 +96,7 @@ final class CacheFinalChecks {
       return;
     }
     if (!invalidated[0]) {
-      world.violate(Invariant.I6, "an invalidate failed although all is well");
+      world.violate(Invariant.I6, "an invalidate failed after recovery");
       return;
     }
     for (CacheProcess process : processes) {
@@ -121,7 +121,7 @@ final class CacheFinalChecks {
         }
       }
       if (!served && !world.isOver()) {
-        world.violate(Invariant.I6, process.name + " gets no value although all is well");
+        world.violate(Invariant.I6, process.name + " gets no value after recovery");
       }
     }
   }
@@ -144,7 +144,9 @@ final class CacheFinalChecks {
     if (!world.within(Duration.ofSeconds(10), () -> first.isDone() && second.isDone())) {
       world.violate(
           Invariant.I6,
-          "without hints " + (first.isDone() ? "the waiter" : "the loader") + " is not answered");
+          "without notifications, "
+              + (first.isDone() ? "the waiter" : "the loader")
+              + " is not answered");
     }
   }
 
@@ -165,7 +167,7 @@ final class CacheFinalChecks {
             .thenCompose(kept -> cache.refresh(KEY, (key, context) -> null))
             .thenCompose(gone -> cache.lookupAsync(KEY));
     if (!world.within(Duration.ofSeconds(10), left::isDone)) {
-      world.violate(Invariant.I6, "a refresh is not answered although all is well");
+      world.violate(Invariant.I6, "a refresh is not answered after recovery");
     } else if (left.join().value() != null) {
       world.violate(Invariant.I15, "a reload found nothing and left " + left.join().value());
     }
@@ -183,21 +185,20 @@ final class CacheFinalChecks {
       if (process.machine.pendingTimers() > 0) {
         world.violate(
             Invariant.I12,
-            process.name + " has " + process.machine.pendingTimers() + " timers at rest");
+            process.name + " has " + process.machine.pendingTimers() + " timers left");
       }
     }
     if (world.runningLoads() > 0) {
-      world.violate(Invariant.I12, world.runningLoads() + " loads at rest");
+      world.violate(Invariant.I12, world.runningLoads() + " loads left");
     }
     // With tags or a near cache, each process keeps one subscription open.
     if (world.server.redis.subscriptionCount()
         > (world.settings.tagged || world.config().nearMaximum() > 0 ? PROCESSES : 0)) {
-      world.violate(
-          Invariant.I12, world.server.redis.subscriptionCount() + " subscriptions at rest");
+      world.violate(Invariant.I12, world.server.redis.subscriptionCount() + " subscriptions left");
     }
     for (StoreKey key : world.server.redis.snapshot().keySet()) {
       if (key.toString().startsWith("pdk:{") || key.toString().startsWith("pdk:adopted:")) {
-        world.violate(Invariant.I12, "the lease record " + key + " at rest");
+        world.violate(Invariant.I12, "the lease record " + key + " is left");
       }
     }
   }

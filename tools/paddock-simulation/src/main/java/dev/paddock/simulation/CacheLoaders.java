@@ -74,7 +74,7 @@ final class CacheLoaders {
                     world.values.loaded(
                         version, world.config(), options, context.of(key), world.isCalm());
                 if (!world.isCalm() && world.draws.rarely("BulkContext.failed")) {
-                  context.failed(key, new IllegalStateException("no source"));
+                  context.failed(key, new IllegalStateException("source failed"));
                 } else if (world.draws.on("BulkContext.loaded")) {
                   context.loaded(key, value);
                 } else if (value != null) {
@@ -116,7 +116,7 @@ final class CacheLoaders {
                   running--;
                   world.trace.add(name, machine, () -> "load ends" + (fails ? ", failed" : ""));
                   if (fails) {
-                    result.completeExceptionally(new IllegalStateException("no source"));
+                    result.completeExceptionally(new IllegalStateException("source failed"));
                   } else {
                     result.complete(answer.apply(version[0]));
                   }

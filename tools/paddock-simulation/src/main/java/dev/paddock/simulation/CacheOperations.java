@@ -123,7 +123,7 @@ final class CacheOperations {
         begin(process, "refresh")
             .read(cache.refresh(KEY, process.loaders.loader(options), options));
       }
-      default -> throw new IllegalArgumentException("no operation of caches: " + step);
+      default -> throw new IllegalArgumentException("not a cache operation: " + step);
     }
   }
 

@@ -79,7 +79,7 @@ final class Clockwork {
       }
       atOnce = next.dueNanos > nowNanos ? 0 : atOnce + 1;
       if (atOnce > STEPS_WITHOUT_TIME_MAX) {
-        throw new IllegalStateException(atOnce + " events without time going on");
+        throw new IllegalStateException(atOnce + " events without time passing");
       }
       nowNanos = Math.max(nowNanos, next.dueNanos);
       steps++;

@@ -43,7 +43,7 @@ final class DeleteMutations {
             "'D'"),
         of(
             "cap-ends-too-soon",
-            "a delete by a load that is still running starts a new row of confirming loads",
+            "a delete by a load that is still running starts a new series of confirming loads",
             FILL,
             "return MAX_CONFIRMS + 1",
             "return 0"),

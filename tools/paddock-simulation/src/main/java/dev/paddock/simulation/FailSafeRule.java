@@ -50,7 +50,7 @@ final class FailSafeRule {
             .getAsync(key, loader, options.allowStale())
             .handle((value, error) -> String.valueOf(error == null ? value : error));
     world.within(cache.configuration().failSafeFor().dividedBy(2), () -> false);
-    load.completeExceptionally(new IllegalStateException("no source"));
+    load.completeExceptionally(new IllegalStateException("source failed"));
     world.within(PATIENCE, answer::isDone);
 
     String got = answer.getNow("no answer");

@@ -152,7 +152,7 @@ final class FencedRegister {
   void checkLinearizable() {
     String wrong = Linearizability.check(new Register(0, "", ""), history);
     if (wrong != null) {
-      world.violate(Invariant.I4, "the register's history has no order: " + wrong);
+      world.violate(Invariant.I4, "the register's history is not linearizable: " + wrong);
     }
   }
 }

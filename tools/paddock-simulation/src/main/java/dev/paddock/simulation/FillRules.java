@@ -389,7 +389,7 @@ final class FillRules {
       return;
     }
     if (recordBefore == null) {
-      world.violate(Invariant.I5, "EXTEND of " + shown(owner) + " made a lease that was gone");
+      world.violate(Invariant.I5, "EXTEND of " + shown(owner) + " recreated a deleted lease");
     }
     long length = Long.parseLong(Texts.arg(request, 2));
     // An extension restarts a lease that a clock jump ended, and never shortens a live one.

@@ -195,8 +195,7 @@ abstract class FleetWorld extends World {
     pause(Duration.ofHours(1));
     for (Pod pod : pods) {
       if (pod.machine.pendingTimers() > 0) {
-        violate(
-            Invariant.I12, pod.name + " has " + pod.machine.pendingTimers() + " timers at rest");
+        violate(Invariant.I12, pod.name + " has " + pod.machine.pendingTimers() + " timers left");
       }
     }
   }

@@ -49,10 +49,7 @@ final class LeaseFinalChecks {
       if (!world.isOver()) {
         world.violate(
             Invariant.I6,
-            "after all was well: all open "
-                + allOpen()
-                + ", all answered "
-                + history.allAnswered());
+            "after recovery: all open " + allOpen() + ", all answered " + history.allAnswered());
       }
       return;
     }
@@ -84,7 +81,7 @@ final class LeaseFinalChecks {
       CompletableFuture<Lease> granted = operations.acquirePatiently(process);
       granted.thenAccept(lease -> operations.release(process, lease, Duration.ZERO));
       if (!world.within(Duration.ofSeconds(30), granted::isDone)) {
-        world.violate(Invariant.I6, process.name + " gets no lease although all is well");
+        world.violate(Invariant.I6, process.name + " gets no lease after recovery");
         return;
       }
     }
@@ -98,7 +95,7 @@ final class LeaseFinalChecks {
     LeaseProcess waiter = processes.get(world.random.nextInt(processes.size()));
     CompletableFuture<Lease> first = operations.acquirePatiently(holder);
     if (!world.within(Duration.ofSeconds(30), first::isDone)) {
-      world.violate(Invariant.I6, holder.name + " gets no lease although all is well");
+      world.violate(Invariant.I6, holder.name + " gets no lease after recovery");
       return;
     }
     CompletableFuture<Lease> next = operations.acquirePatiently(waiter);
@@ -164,7 +161,7 @@ final class LeaseFinalChecks {
       }
     }
     if (!left.isEmpty()) {
-      world.violate(Invariant.I12, "timers at rest: " + left);
+      world.violate(Invariant.I12, "timers left: " + left);
     }
     servers.checkAtRest();
     history.checkLossesReported();

@@ -128,15 +128,15 @@ final class LeaseHistory {
         world.violate(
             Invariant.I8,
             mine.process.name
-                + " takes "
+                + " considers "
                 + mine.lease.fencingToken()
-                + " for valid, "
+                + " valid for another "
                 + mine.lease.remaining().toMillis()
-                + " ms yet, which "
+                + " ms, but only "
                 + votes
                 + " of "
                 + servers.nodes
-                + " servers know");
+                + " servers agree");
       }
     }
   }
@@ -166,7 +166,7 @@ final class LeaseHistory {
     }
     String wrong = Linearizability.check("", history);
     if (wrong != null) {
-      world.violate(Invariant.I1, "the history of leases has no order: " + wrong);
+      world.violate(Invariant.I1, "the history of leases is not linearizable: " + wrong);
     }
   }
 

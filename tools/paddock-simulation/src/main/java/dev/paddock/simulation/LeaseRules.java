@@ -126,7 +126,7 @@ final class LeaseRules {
     if (name.endsWith("_EXTEND")) {
       if (status.equals("EXTENDED") && !had.equals(owner)) {
         world.violate(
-            Invariant.I5, "an extension of " + shown(owner) + " made a lease that was gone");
+            Invariant.I5, "an extension of " + shown(owner) + " recreated a deleted lease");
       }
       if (status.equals("EXTENDED") && owner.equals(holder) && after != null) {
         deadlineMillis = now + after.ttlMillis();
@@ -155,7 +155,7 @@ final class LeaseRules {
       if (token.chars().allMatch(c -> c >= '0' && c <= '9')) {
         checkToken(owner, had, Long.parseLong(token));
       } else {
-        world.violate(Invariant.I3, "the server granted a token that is no number: " + token);
+        world.violate(Invariant.I3, "the server granted a token that is not a number: " + token);
       }
       holder = owner;
       if (after != null) {

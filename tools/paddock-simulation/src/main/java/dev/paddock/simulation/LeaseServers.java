@@ -185,11 +185,11 @@ final class LeaseServers {
   void checkAtRest() {
     for (int i = 0; i < nodes; i++) {
       if (servers.get(i).subscriptionCount() > 0) {
-        world.violate(Invariant.I12, "subscriptions at rest on server " + i);
+        world.violate(Invariant.I12, "subscriptions left on server " + i);
       }
       LeaseRules checker = rules.get(i);
       if (checker != null && !checker.holderNow().isEmpty()) {
-        world.violate(Invariant.I12, "a lease at rest on server " + i);
+        world.violate(Invariant.I12, "a lease is left on server " + i);
       }
     }
   }

@@ -134,7 +134,7 @@ final class LimitWorld extends FleetWorld {
         nesting && level == INNER,
         () -> {
           if (strikes(Kind.FAILING_LOAD)) {
-            return CompletableFuture.failedFuture(new IllegalStateException("no source"));
+            return CompletableFuture.failedFuture(new IllegalStateException("source failed"));
           }
           int nested = nesting && level == OUTER ? random.nextInt(3) : 0;
           return CompletableFuture.allOf(

@@ -134,7 +134,7 @@ final class Machine implements Environment {
       return;
     }
     frozenSinceNanos = clockwork.now();
-    onFreeze.accept("stopped for " + nanos / 1_000_000 + " ms");
+    onFreeze.accept("frozen for " + nanos / 1_000_000 + " ms");
     clockwork.after(nanos, this::thaw);
   }
 
@@ -146,7 +146,7 @@ final class Machine implements Environment {
     }
     frozenNanos += clockwork.now() - frozenSinceNanos;
     frozenSinceNanos = -1;
-    onFreeze.accept("goes on");
+    onFreeze.accept("resumes");
     while (!held.isEmpty()) {
       Runnable step = held.remove();
       clockwork.after(0, () -> step(step));

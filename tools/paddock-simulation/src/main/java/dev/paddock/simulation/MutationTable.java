@@ -36,7 +36,7 @@ final class MutationTable {
   /** Runs the named mutation, or all if {@code only} is null, and returns the exit code. */
   int run(@Nullable String only, int threads) throws Exception {
     if (!Files.isDirectory(home.resolve("paddock-core"))) {
-      throw new IOException(home.toAbsolutePath() + " is not the repository: give it with --home");
+      throw new IOException(home.toAbsolutePath() + " is not the repository; set --home");
     }
     List<Mutation> chosen =
         Mutation.all().stream()
@@ -51,7 +51,7 @@ final class MutationTable {
           "invariant",
           "worlds",
           "seed",
-          "what is wrong then");
+          "injected bug");
     }
     for (Mutation mutation : chosen) {
       Row row = new Row(mutation, caught(mutation, threads));

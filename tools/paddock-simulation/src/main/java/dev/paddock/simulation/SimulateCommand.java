@@ -73,7 +73,7 @@ public final class SimulateCommand implements Callable<Integer> {
       paramLabel = "N,N,...",
       split = ",",
       hideParamSyntax = true,
-      description = "With --seed: only these steps of its plan.")
+      description = "With --seed: run only these steps of its plan.")
   private @Nullable Set<Integer> keep;
 
   @Option(
@@ -100,7 +100,7 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--mutation",
       paramLabel = "NAME",
-      description = "With --mutations: only this one; the table has their names.")
+      description = "With --mutations: run only the mutation with this name.")
   private @Nullable String mutation;
 
   @Option(
@@ -149,29 +149,29 @@ public final class SimulateCommand implements Callable<Integer> {
       throw wrong("--threads must be at least 1, is " + threads);
     }
     if (seed != null && (seeds != null || minutes != null || first != null || mutations)) {
-      throw wrong("--seed runs one world alone: without --seeds, --minutes, --first, --mutations");
+      throw wrong("--seed cannot be combined with --seeds, --minutes, --first or --mutations");
     }
     if (mutations) {
       if (seeds != null || minutes != null || first != null || world != null) {
-        throw wrong("--mutations has seeds and worlds of its own: without other options of them");
+        throw wrong("--mutations cannot be combined with --seeds, --minutes, --first or --world");
       }
       if (mutation != null && Mutation.all().stream().noneMatch(m -> m.name().equals(mutation))) {
         throw wrong(
-            "there is no mutation \""
+            "unknown mutation \""
                 + mutation
-                + "\": there are "
+                + "\"; choose from "
                 + Mutation.all().stream().map(Mutation::name).collect(Collectors.joining(", ")));
       }
       return new MutationTable(home, out(), json).run(mutation, threads);
     }
     if (mutation != null) {
-      throw wrong("--mutation goes with --mutations");
+      throw wrong("--mutation requires --mutations");
     }
     if (seed != null) {
       return replay(kinds, seed);
     }
     if (keep != null) {
-      throw wrong("--keep goes with --seed");
+      throw wrong("--keep requires --seed");
     }
     return search(kinds);
   }
@@ -186,7 +186,7 @@ public final class SimulateCommand implements Callable<Integer> {
       }
     }
     throw wrong(
-        "there is no world \"" + world + "\": there are " + String.join(", ", Worlds.names()));
+        "unknown world \"" + world + "\"; choose from " + String.join(", ", Worlds.names()));
   }
 
   private int replay(List<Worlds> kinds, long seed) {

@@ -178,7 +178,7 @@ final class Source {
     long nanos = world.draws.millis(1, world.strikes(Kind.LONG_LOAD) ? 4_000 : 150).toNanos();
     if (world.strikes(Kind.FAILING_LOAD)) {
       pod.machine.schedule(
-          () -> result.completeExceptionally(new IllegalStateException("no source")), nanos);
+          () -> result.completeExceptionally(new IllegalStateException("source failed")), nanos);
     } else {
       pod.machine.schedule(() -> result.complete(value), nanos);
     }

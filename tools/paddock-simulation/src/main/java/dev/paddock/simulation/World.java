@@ -201,7 +201,7 @@ abstract class World {
   }
 
   private void heal() {
-    trace.add("world", () -> "all is well from here on");
+    trace.add("world", () -> "faults end here");
     network.calm(true);
     for (int i = 0; i < servers.size(); i++) {
       servers.get(i).setReadOnly(false);
@@ -218,7 +218,7 @@ abstract class World {
 
   private void save(int server) {
     saved[server] = servers.get(server).save();
-    trace.add("server" + server, () -> "this is what its replica has");
+    trace.add("server" + server, () -> "takes a snapshot for a later rollback");
   }
 
   private void count(Step step) {

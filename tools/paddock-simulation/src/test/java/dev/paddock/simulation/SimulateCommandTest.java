@@ -54,7 +54,7 @@ final class SimulateCommandTest {
   void simulate_oneSeed_printsWhoDidWhatWhen() {
     assertThat(run("--seed", "3", "--world", "redlock")).isZero();
     assertThat(out.toString())
-        .contains("REDLOCK_ACQUIRE", "process", "server", "all is well from here on")
+        .contains("REDLOCK_ACQUIRE", "process", "server", "faults end here")
         .contains("World redlock, seed 3: all invariants hold.");
   }
 
@@ -114,18 +114,18 @@ final class SimulateCommandTest {
   @Test
   void simulate_wrongUsage_saysWhatAndExitsWithTwo() {
     assertThat(run("--world", "mars")).isEqualTo(2);
-    assertThat(err.toString()).contains("there is no world \"mars\": there are cache, lease");
+    assertThat(err.toString()).contains("unknown world \"mars\"; choose from cache, lease");
     assertThat(run("--seeds", "0")).isEqualTo(2);
     assertThat(err.toString()).contains("--seeds must be at least 1, is 0");
     assertThat(run("--minutes", "-3")).isEqualTo(2);
     assertThat(run("--minutes", "5d")).isEqualTo(2);
     assertThat(run("--threads", "0")).isEqualTo(2);
     assertThat(run("--keep", "1")).isEqualTo(2);
-    assertThat(err.toString()).contains("--keep goes with --seed");
+    assertThat(err.toString()).contains("--keep requires --seed");
     assertThat(run("--seed", "7", "--world", "cache", "--keep", "999")).isEqualTo(2);
     assertThat(err.toString()).contains("the plan of this world has the steps 0 to", "not 999");
     assertThat(run("--mutations", "--mutation", "nope")).isEqualTo(2);
-    assertThat(err.toString()).contains("there is no mutation \"nope\": there are release-by");
+    assertThat(err.toString()).contains("unknown mutation \"nope\"; choose from release-by");
     assertThat(run("--seed", "7", "--seeds", "3")).isEqualTo(2);
     assertThat(run("--mutations", "--seed", "7")).isEqualTo(2);
     assertThat(run("--minutes", "1e9")).isEqualTo(2);
