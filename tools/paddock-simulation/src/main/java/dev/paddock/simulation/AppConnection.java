@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.Texts.text;
+import static dev.paddock.simulation.RedisText.text;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -56,13 +56,13 @@ final class AppConnection extends RedisDeleter {
 
   private final ClaimWorld world;
   private final Machine machine;
-  private final RedisTransport wire;
+  private final RedisTransport connection;
 
   AppConnection(ClaimWorld world, Pod pod) {
     super(new Server(false));
     this.world = world;
     this.machine = pod.machine;
-    this.wire = new Wire(machine, pod.connection());
+    this.connection = new ProcessConnection(machine, pod.connection());
   }
 
   static byte[] bytes(String text) {
@@ -70,7 +70,7 @@ final class AppConnection extends RedisDeleter {
   }
 
   CompletableFuture<byte @Nullable []> get(String key) {
-    return timed(wire.get(bytes(key)));
+    return withTimeout(connection.get(bytes(key)));
   }
 
   CompletableFuture<?> set(String sender, String key, String value) {
@@ -95,7 +95,8 @@ final class AppConnection extends RedisDeleter {
   protected CompletionStage<?> del(byte[]... keys) {
     byte[][] reversed = new byte[keys.length][];
     Arrays.setAll(reversed, i -> keys[keys.length - 1 - i]);
-    return inBackground(() -> timed(wire.eval(DEL, reversed, new byte[][] {bytes(BACKGROUND)})));
+    return inBackground(
+        () -> withTimeout(connection.eval(DEL, reversed, new byte[][] {bytes(BACKGROUND)})));
   }
 
   @Override
@@ -163,10 +164,10 @@ final class AppConnection extends RedisDeleter {
   }
 
   private CompletableFuture<?> send(byte[] script, byte[] key, byte[]... args) {
-    return timed(wire.eval(script, new byte[][] {key}, args));
+    return withTimeout(connection.eval(script, new byte[][] {key}, args));
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> timed(CompletionStage<T> sent) {
+  private <T extends @Nullable Object> CompletableFuture<T> withTimeout(CompletionStage<T> sent) {
     CompletableFuture<T> reply = sent.toCompletableFuture();
     Environment.Timer timeout =
         machine.schedule(

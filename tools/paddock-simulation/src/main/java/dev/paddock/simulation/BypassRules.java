@@ -12,10 +12,10 @@ import dev.paddock.simulation.TrafficCall.Ending;
 final class BypassRules {
   private final TrafficWorld world;
   private final TrafficHistory history;
-  private final TrafficHistory.OfKey key;
+  private final TrafficHistory.KeyHistory key;
   private final SharingRules sharing;
 
-  BypassRules(TrafficWorld world, TrafficHistory.OfKey key) {
+  BypassRules(TrafficWorld world, TrafficHistory.KeyHistory key) {
     this.world = world;
     this.history = world.history;
     this.key = key;
@@ -30,7 +30,7 @@ final class BypassRules {
     }
     for (TrafficCall load : key.loads()) {
       if (load.ending == Ending.VALUE
-          && history.isCalm(load.released)
+          && history.isFaultFree(load.released)
           && !load.stored
           && !key.isInvalidated(load, load.released + SLACK)
           && !mayBeUndone(load)) {
@@ -44,7 +44,7 @@ final class BypassRules {
    */
   private boolean mayBeUndone(TrafficCall load) {
     return world.shape.tenants
-        && key.others(load, load.released - SLACK, load.released + SLACK)
+        && key.otherLoads(load, load.released - SLACK, load.released + SLACK)
             .anyMatch(other -> key.isInvalidated(other, load.released));
   }
 
@@ -62,8 +62,8 @@ final class BypassRules {
         before = null;
         cause = null;
         since = load.released + SLACK;
-      } else if (load.isNear(call)
-          && load.isInVain()
+      } else if (load.sharesProcess(call)
+          && load.yieldedNoValue()
           && load.released > since
           && load.released < call.missed) {
         boolean again =
@@ -88,9 +88,9 @@ final class BypassRules {
   /** Returns whether a value in Redis may have ended the bypass. Any tenant's value counts. */
   private boolean hasFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
-        .filter(other -> !other.loads() && other.answer != null)
+        .filter(other -> !other.ranLoad() && other.answer != null)
         .filter(other -> other.answered >= since && other.answered <= call.missed + SLACK)
-        .anyMatch(other -> other.isNear(call) || maySignalTo(other, call));
+        .anyMatch(other -> other.sharesProcess(call) || maySignalTo(other, call));
   }
 
   /** Returns whether a caller that found a value after its miss may have signalled this process. */
@@ -99,7 +99,7 @@ final class BypassRules {
         && finder.missed != TrafficCall.NEVER
         && finder.answer instanceof String
         && key.calls().stream()
-            .filter(call::isNear)
+            .filter(call::sharesProcess)
             .anyMatch(
                 near ->
                     near.missed <= finder.answered + SLACK && near.waitEnd() >= finder.answered);

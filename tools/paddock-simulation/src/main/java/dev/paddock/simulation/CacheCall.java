@@ -17,28 +17,28 @@ import org.jspecify.annotations.Nullable;
 final class CacheCall {
   private final CacheWorld world;
   private final CacheProcess process;
-  private final String what;
+  private final String description;
   private final long beganNanos;
-  private final long beganClock;
-  private final long beganFrozen;
+  private final long localStartNanos;
+  private final long frozenAtStart;
   private final long ownFloor;
   private final long fleetFloor;
-  private final long age;
+  private final long rollbacks;
   private final boolean enabled;
-  private int answers;
+  private int answerCount;
 
-  CacheCall(CacheWorld world, CacheProcess process, String what) {
+  CacheCall(CacheWorld world, CacheProcess process, String description) {
     this.world = world;
     this.process = process;
-    this.what = what;
-    this.beganNanos = world.clockwork.now();
-    this.fleetFloor = world.truth.floor();
-    this.age = world.truth.age();
+    this.description = description;
+    this.beganNanos = world.scheduler.now();
+    this.fleetFloor = world.oracle.floor();
+    this.rollbacks = world.oracle.rollbacks();
     this.ownFloor = process.ownFloor();
-    this.enabled = process.opened().isEnabled();
-    this.beganClock = process.machine.nanoTime();
-    this.beganFrozen = process.machine.frozenNanos();
-    world.trace.add(process.name, process.machine, () -> what);
+    this.enabled = process.cache().isEnabled();
+    this.localStartNanos = process.machine.nanoTime();
+    this.frozenAtStart = process.machine.frozenNanos();
+    world.trace.add(process.name, process.machine, () -> description);
   }
 
   long beganNanos() {
@@ -47,12 +47,12 @@ final class CacheCall {
 
   /** Returns whether the call is unanswered and its process is still alive. */
   boolean isPending() {
-    return answers == 0 && !process.machine.isDead();
+    return answerCount == 0 && !process.machine.isDead();
   }
 
   void checkAnswered() {
     if (isPending()) {
-      world.violate(Invariant.I13, what + " of " + process.name + " was never answered");
+      world.violate(Invariant.I13, description + " of " + process.name + " was never answered");
     }
   }
 
@@ -60,20 +60,23 @@ final class CacheCall {
     world.trace.add(
         process.name,
         process.machine,
-        () -> what + " is answered: " + (error == null ? value : error));
-    if (++answers > 1) {
+        () -> description + " is answered: " + (error == null ? value : error));
+    if (++answerCount > 1) {
       world.violate(
-          Invariant.I13, what + " of " + process.name + " was answered " + answers + " times");
+          Invariant.I13,
+          description + " of " + process.name + " was answered " + answerCount + " times");
     }
   }
 
   private long tookNanos() {
-    return process.machine.nanoTime() - beganClock - (process.machine.frozenNanos() - beganFrozen);
+    return process.machine.nanoTime()
+        - localStartNanos
+        - (process.machine.frozenNanos() - frozenAtStart);
   }
 
   /** Returns the oldest acceptable version. In an outage, only the process's own writes count. */
   private long floor() {
-    if (age != world.truth.age()) {
+    if (rollbacks != world.oracle.rollbacks()) {
       return 0;
     }
     return process.storeFailedSince(beganNanos) ? ownFloor : Math.max(ownFloor, fleetFloor);
@@ -83,12 +86,13 @@ final class CacheCall {
     long floor = floor();
     if (value == null) {
       boolean possible = false;
-      for (long version = Math.max(1, floor); version <= world.truth.version(); version++) {
+      for (long version = Math.max(1, floor); version <= world.oracle.version(); version++) {
         possible |= world.values.isAbsent(version);
       }
       if (!possible) {
         world.violate(
-            Invariant.I9, what + " found no value, but there was one since version " + floor);
+            Invariant.I9,
+            description + " found no value, but there was one since version " + floor);
       }
       return;
     }
@@ -99,7 +103,7 @@ final class CacheCall {
     if (version < floor) {
       world.violate(
           Invariant.I9,
-          what
+          description
               + " of "
               + process.name
               + " returned version "
@@ -108,22 +112,22 @@ final class CacheCall {
               + floor
               + " had returned before it began");
     }
-    if (version < 1 || version > world.truth.version()) {
+    if (version < 1 || version > world.oracle.version()) {
       world.violate(
-          Invariant.I9, what + " returned version " + version + ", which was never written");
+          Invariant.I9, description + " returned version " + version + ", which was never written");
     }
   }
 
   /** Checks that an empty lookup did not overlook a fresh value with the given load start (I14). */
   void checkMiss(long loadStartMillis) {
     // A value that was fresh when read may expire while the process is frozen.
-    boolean frozen = process.machine.frozenNanos() > beganFrozen;
+    boolean frozen = process.machine.frozenNanos() > frozenAtStart;
     if (!world.plan.has(Kind.SERVER_STEP)
         && !world.settings.tagged
         && !world.settings.twoSchemas
         && enabled
         && !frozen
-        && !process.distrusts(loadStartMillis, beganNanos)
+        && !process.mayDistrust(loadStartMillis, beganNanos)
         && world.server.isFreshSince(beganNanos)) {
       world.violate(
           Invariant.I14,
@@ -158,7 +162,7 @@ final class CacheCall {
     if (enabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
       world.violate(
           Invariant.I11,
-          what
+          description
               + " of "
               + process.name
               + " took "

@@ -37,10 +37,10 @@ final class CacheFinalChecks {
 
   void run() {
     Duration longest = Duration.ofMinutes(1);
-    if (!world.within(
+    if (!world.runUntil(
         longest, () -> world.runningLoads() == 0 && world.allOpen() && operations.allAnswered())) {
       operations.checkAllAnswered();
-      if (!world.isOver()) {
+      if (!world.hasViolation()) {
         world.violate(
             Invariant.I6,
             "after recovery: loads " + world.runningLoads() + ", open " + world.allOpen());
@@ -48,23 +48,28 @@ final class CacheFinalChecks {
       return;
     }
     for (CacheProcess process : processes) {
-      process.opened().setEnabled(true);
+      process.cache().setEnabled(true);
     }
-    checkServed();
-    if (!world.isOver()) {
-      checkWithoutHints();
+    checkCurrentValueServed();
+    if (!world.hasViolation()) {
+      checkWithoutNotifications();
     }
-    if (!world.isOver()) {
+    if (!world.hasViolation()) {
       checkReloads();
     }
-    if (!world.isOver() && FailSafeRule.appliesTo(processes.get(0).opened())) {
+    if (!world.hasViolation() && FailSafeRule.appliesTo(processes.get(0).cache())) {
       FailSafeRule.check(
-          world, world.values, world.truth.version(), processes.get(0).opened(), KEY, tagging());
+          world,
+          world.values,
+          world.oracle.version(),
+          processes.get(0).cache(),
+          KEY,
+          callOptions());
     }
-    if (!world.isOver()) {
-      checkAtRest();
+    if (!world.hasViolation()) {
+      checkNoLeaks();
     }
-    if (!world.isOver()) {
+    if (!world.hasViolation()) {
       checkLoads();
     }
   }
@@ -74,24 +79,24 @@ final class CacheFinalChecks {
   }
 
   /** Checks that an invalidation succeeds, and that every process then reads the current value. */
-  private void checkServed() {
+  private void checkCurrentValueServed() {
     operations.change();
-    Truth.Begun begun = world.truth.begin();
+    VersionOracle.WriteStart begun = world.oracle.begin();
     boolean[] invalidated = {false};
     CacheProcess first = processes.get(0);
     CacheCall call = operations.begin(first, "last invalidate");
     first
-        .opened()
+        .cache()
         .invalidateAsync(KEY)
         .whenComplete(
             (nothing, error) -> {
               call.onAnswer(null, error);
               invalidated[0] = error == null;
               if (error == null) {
-                first.returned(begun, false);
+                first.onWriteSucceeded(begun, false);
               }
             });
-    if (!world.within(Duration.ofSeconds(5), () -> !call.isPending())) {
+    if (!world.runUntil(Duration.ofSeconds(5), () -> !call.isPending())) {
       world.violate(Invariant.I6, "the last invalidate was not answered");
       return;
     }
@@ -102,46 +107,46 @@ final class CacheFinalChecks {
     for (CacheProcess process : processes) {
       // Allow time for a dead holder's lease, a failure backoff and a hold-off to expire.
       long end =
-          world.clockwork.now()
+          world.scheduler.now()
               + longestLease()
                   .plus(world.config().coolDown())
                   .plus(world.config().holdOff())
                   .plus(Duration.ofSeconds(4))
                   .toNanos();
       boolean served = false;
-      while (!served && !world.isOver() && world.clockwork.now() < end) {
+      while (!served && !world.hasViolation() && world.scheduler.now() < end) {
         CompletableFuture<@Nullable String> answer =
-            operations.get(process, process.opened().options());
-        if (!world.within(Duration.ofSeconds(30), answer::isDone)) {
+            operations.get(process, process.cache().options());
+        if (!world.runUntil(Duration.ofSeconds(30), answer::isDone)) {
           break;
         }
         served = !answer.isCompletedExceptionally() && !FALLBACK.equals(answer.getNow(FALLBACK));
         if (!served) {
-          world.within(Duration.ofMillis(50), () -> false);
+          world.runUntil(Duration.ofMillis(50), () -> false);
         }
       }
-      if (!served && !world.isOver()) {
+      if (!served && !world.hasViolation()) {
         world.violate(Invariant.I6, process.name + " gets no value after recovery");
       }
     }
   }
 
   /** Checks that a waiter finds another process's value by polling if no notification arrives. */
-  private void checkWithoutHints() {
-    world.network.dropHints();
+  private void checkWithoutNotifications() {
+    world.network.dropNotifications();
     // Wait until the previous invalidation's hold-off and the cached value have expired.
-    world.within(
+    world.runUntil(
         world.config().holdOff().plus(world.config().timeToLive()).plus(Duration.ofMillis(10)),
         () -> false);
     operations.change();
     CompletableFuture<@Nullable String> first =
-        operations.get(processes.get(0), processes.get(0).opened().options().alwaysFresh());
-    world.within(Duration.ofMillis(3), () -> false);
-    Cache<String, String> cache = processes.get(1).opened();
+        operations.get(processes.get(0), processes.get(0).cache().options().alwaysFresh());
+    world.runUntil(Duration.ofMillis(3), () -> false);
+    Cache<String, String> cache = processes.get(1).cache();
     CompletableFuture<@Nullable String> second =
         operations.get(
             processes.get(1), cache.options().alwaysFresh().maxWait(Duration.ofSeconds(30)));
-    if (!world.within(Duration.ofSeconds(10), () -> first.isDone() && second.isDone())) {
+    if (!world.runUntil(Duration.ofSeconds(10), () -> first.isDone() && second.isDone())) {
       world.violate(
           Invariant.I6,
           "without notifications, "
@@ -152,21 +157,21 @@ final class CacheFinalChecks {
 
   /** Checks that a refresh keeps the value's tags, and removes the value if it loads null. */
   private void checkReloads() {
-    world.within(Duration.ofSeconds(10), () -> false);
-    Cache<String, String> cache = processes.get(0).opened();
-    CallOptions<String, String> options = tagging();
-    if (world.values.isAbsent(world.truth.version())) {
+    world.runUntil(Duration.ofSeconds(10), () -> false);
+    Cache<String, String> cache = processes.get(0).cache();
+    CallOptions<String, String> options = callOptions();
+    if (world.values.isAbsent(world.oracle.version())) {
       operations.change();
     }
     Supplier<@Nullable String> row =
-        () -> world.values.put(world.truth.version(), world.config(), options);
+        () -> world.values.put(world.oracle.version(), world.config(), options);
     CompletableFuture<Lookup<String>> left =
         cache
             .putAsync(KEY, row.get(), options)
             .thenCompose(stored -> cache.refresh(KEY, (key, context) -> row.get()))
             .thenCompose(kept -> cache.refresh(KEY, (key, context) -> null))
             .thenCompose(gone -> cache.lookupAsync(KEY));
-    if (!world.within(Duration.ofSeconds(10), left::isDone)) {
+    if (!world.runUntil(Duration.ofSeconds(10), left::isDone)) {
       world.violate(Invariant.I6, "a refresh is not answered after recovery");
     } else if (left.join().value() != null) {
       world.violate(Invariant.I15, "a reload found nothing and left " + left.join().value());
@@ -174,13 +179,13 @@ final class CacheFinalChecks {
   }
 
   /** Returns the default call options, with the tag if this run uses tags. */
-  private CallOptions<String, String> tagging() {
-    CallOptions<String, String> options = processes.get(0).opened().options();
+  private CallOptions<String, String> callOptions() {
+    CallOptions<String, String> options = processes.get(0).cache().options();
     return world.settings.tagged ? options.tags(TAG) : options;
   }
 
-  private void checkAtRest() {
-    world.within(Duration.ofMinutes(60), () -> false);
+  private void checkNoLeaks() {
+    world.runUntil(Duration.ofMinutes(60), () -> false);
     for (CacheProcess process : processes) {
       if (process.machine.pendingTimers() > 0) {
         world.violate(

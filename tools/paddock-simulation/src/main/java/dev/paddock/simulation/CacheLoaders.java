@@ -22,8 +22,8 @@ final class CacheLoaders {
   private final CacheWorld world;
   private final String name;
   private final Machine machine;
-  private final double failing;
-  private final double endless;
+  private final double failureRate;
+  private final double slowLoadRate;
   private int running;
   private long lastLoadNanos = -1;
 
@@ -31,8 +31,8 @@ final class CacheLoaders {
     this.world = world;
     this.name = name;
     this.machine = machine;
-    failing = world.plan.rate(Kind.FAILING_LOAD) * 2;
-    endless = world.plan.rate(Kind.LONG_LOAD) * 2;
+    failureRate = world.plan.rate(Kind.FAILING_LOAD) * 2;
+    slowLoadRate = world.plan.rate(Kind.LONG_LOAD) * 2;
   }
 
   /** Returns the number of loads in progress. */
@@ -48,18 +48,19 @@ final class CacheLoaders {
   /** Returns a loader that reads the source at a random moment during the load, as a query does. */
   AsyncLoader<String, String> loader(CallOptions<String, String> options) {
     return (key, context) -> {
-      if (world.draws.rarely("LoadContext.releasePermit")) {
+      if (world.choices.rareChance("LoadContext.releasePermit")) {
         context.releasePermit();
       }
-      if (world.draws.rarely("LoadContext.coolDown")) {
-        context.coolDown(world.draws.zeroOrMillis(50, 1_000));
+      if (world.choices.rareChance("LoadContext.coolDown")) {
+        context.coolDown(world.choices.zeroOrMillis(50, 1_000));
       }
       long latest = world.server.redis.clockMillis() + world.config().tagSkew().toMillis();
       return this.<@Nullable String>load(
           version ->
-              world.values.startedBy(
+              world.values.expectStartBy(
                   latest,
-                  world.values.loaded(version, world.config(), options, context, world.isCalm())));
+                  world.values.loaded(
+                      version, world.config(), options, context, world.isFaultFree())));
     };
   }
 
@@ -72,10 +73,10 @@ final class CacheLoaders {
               for (String key : keys) {
                 String value =
                     world.values.loaded(
-                        version, world.config(), options, context.of(key), world.isCalm());
-                if (!world.isCalm() && world.draws.rarely("BulkContext.failed")) {
+                        version, world.config(), options, context.of(key), world.isFaultFree());
+                if (!world.isFaultFree() && world.choices.rareChance("BulkContext.failed")) {
                   context.failed(key, new IllegalStateException("source failed"));
-                } else if (world.draws.on("BulkContext.loaded")) {
+                } else if (world.choices.chance("BulkContext.loaded")) {
                   context.loaded(key, value);
                 } else if (value != null) {
                   found.put(key, value);
@@ -87,28 +88,30 @@ final class CacheLoaders {
 
   private <T extends @Nullable Object> CompletableFuture<T> load(LongFunction<T> answer) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    boolean fails = !world.isCalm() && failing > 0 && world.random.nextDouble() < failing;
-    boolean isEndless = !world.isCalm() && endless > 0 && world.random.nextDouble() < endless;
+    boolean fails =
+        !world.isFaultFree() && failureRate > 0 && world.random.nextDouble() < failureRate;
+    boolean isSlow =
+        !world.isFaultFree() && slowLoadRate > 0 && world.random.nextDouble() < slowLoadRate;
     if (fails) {
-      world.injected.merge(Kind.FAILING_LOAD, 1L, Long::sum);
+      world.faultCounts.merge(Kind.FAILING_LOAD, 1L, Long::sum);
     }
     long takes = Duration.ofMillis(world.random.nextInt(1, 150)).toNanos();
-    if (isEndless) {
-      world.injected.merge(Kind.LONG_LOAD, 1L, Long::sum);
+    if (isSlow) {
+      world.faultCounts.merge(Kind.LONG_LOAD, 1L, Long::sum);
       takes *= 40;
     }
     long readAt = (long) (takes * world.random.nextDouble());
     running++;
-    lastLoadNanos = world.clockwork.now();
+    lastLoadNanos = world.scheduler.now();
     long[] version = {0};
     world.trace.add(name, machine, () -> "load begins");
-    world.clockwork.after(
+    world.scheduler.after(
         readAt,
         () -> {
-          version[0] = world.truth.version();
+          version[0] = world.oracle.version();
           world.trace.add(name, machine, () -> "load reads version " + version[0]);
         });
-    world.clockwork.after(
+    world.scheduler.after(
         takes,
         () ->
             machine.receive(

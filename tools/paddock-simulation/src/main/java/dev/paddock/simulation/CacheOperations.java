@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class CacheOperations {
   /** Additional keys for bulk reads. They are loaded, but their values are not checked. */
-  private static final List<String> OTHERS = List.of("l", "m", "n");
+  private static final List<String> OTHER_KEYS = List.of("l", "m", "n");
 
-  private static final int MANY = 3;
+  private static final int CONCURRENT_GETS = 3;
 
   private final CacheWorld world;
   private final CacheServer server;
   private final CacheSettings settings;
-  private final Draws draws;
-  private final Truth truth;
+  private final RandomChoices choices;
+  private final VersionOracle oracle;
   private final Values values;
   private final List<CacheCall> calls = new ArrayList<>();
 
@@ -37,8 +37,8 @@ final class CacheOperations {
     this.world = world;
     server = world.server;
     settings = world.settings;
-    draws = world.draws;
-    truth = world.truth;
+    choices = world.choices;
+    oracle = world.oracle;
     values = world.values;
   }
 
@@ -61,18 +61,18 @@ final class CacheOperations {
   void run(CacheProcess process, Step step) {
     if (!process.isOpen() || process.machine.isFrozen()) {
       if (step.kind() == Kind.CHANGE) {
-        truth.change();
+        oracle.change();
       }
       return;
     }
-    Cache<String, String> cache = process.opened();
-    CallOptions<String, String> options = settings.drawCall(cache.options());
+    Cache<String, String> cache = process.cache();
+    CallOptions<String, String> options = settings.randomCallOptions(cache.options());
     switch (step.kind()) {
       case GET -> get(process, options);
       case GET_FRESH -> get(process, options.alwaysFresh());
       case GET_MANY -> {
-        for (int i = 0; i < MANY; i++) {
-          get(process, settings.drawCall(cache.options()));
+        for (int i = 0; i < CONCURRENT_GETS; i++) {
+          get(process, settings.randomCallOptions(cache.options()));
         }
       }
       case GET_AGAIN ->
@@ -80,7 +80,7 @@ final class CacheOperations {
       case GET_ALL -> getAll(process, (int) step.amount(), options);
       case GET_OWN -> getWithOwnLoader(process, step.amount());
       case GET_IF_PRESENT -> {
-        draws.use("Cache.getIfPresentAsync");
+        choices.use("Cache.getIfPresentAsync");
         CacheCall call = begin(process, "get if present");
         cache
             .getIfPresentAsync(KEY)
@@ -93,33 +93,33 @@ final class CacheOperations {
                 });
       }
       case DISABLE -> {
-        if (draws.on("Cache.setEnabled")) {
+        if (choices.chance("Cache.setEnabled")) {
           cache.setEnabled(false);
-          world.clockwork.after(step.amount() * 400_000, () -> cache.setEnabled(true));
+          world.scheduler.after(step.amount() * 400_000, () -> cache.setEnabled(true));
         }
       }
       case CLOSE -> {
         CacheCall call = begin(process, "close");
         process.close().whenComplete(call::onAnswer);
-        world.replace(step.who()).open();
+        world.replace(step.target()).open();
       }
       case FOREIGN_PUT -> {
         change();
-        server.plainCommand("SET", server.valueKey.bytes(), values.foreign(truth.version()));
+        server.plainCommand("SET", server.valueKey.bytes(), values.foreign(oracle.version()));
       }
       case FOREIGN_EVICT -> server.plainCommand("DEL", server.valueKey.bytes());
       case LOOKUP -> lookup(process, cache);
       case CHANGE -> change();
       case INVALIDATE, INVALIDATE_ALL, INVALIDATE_TAG, CLEAR -> invalidate(process, step);
       case EXPIRE -> {
-        draws.use("Cache.expireAsync");
+        choices.use("Cache.expireAsync");
         change();
         CacheCall call = begin(process, "expire");
         cache.expireAsync(KEY).whenComplete((nothing, error) -> call.onAnswer(null, error));
       }
       case PUT -> put(process, options);
       case REFRESH -> {
-        draws.use("Cache.refresh");
+        choices.use("Cache.refresh");
         begin(process, "refresh")
             .read(cache.refresh(KEY, process.loaders.loader(options), options));
       }
@@ -132,64 +132,64 @@ final class CacheOperations {
       change();
     }
     Kind kind = step.kind();
-    Truth.Begun begun = truth.begin();
+    VersionOracle.WriteStart begun = oracle.begin();
     boolean many = kind == Kind.CLEAR || kind == Kind.INVALIDATE_TAG;
     if (many && settings.adopted) {
       clearAdopted(begun, step.amount() * 100_000);
       return;
     }
     boolean byTag = many && settings.tagged;
-    Cache<String, String> cache = process.opened();
-    CacheCall call = begin(process, many && !byTag ? "invalidate" : kind.shown());
+    Cache<String, String> cache = process.cache();
+    CacheCall call = begin(process, many && !byTag ? "invalidate" : kind.label());
     CompletableFuture<@Nullable Void> done;
     if (byTag && kind == Kind.CLEAR) {
-      draws.use("Cache.clearAsync");
+      choices.use("Cache.clearAsync");
       done = cache.clearAsync();
     } else if (byTag) {
-      draws.use("Cache.invalidateTagAsync");
+      choices.use("Cache.invalidateTagAsync");
       done = cache.invalidateTagAsync(TAG);
     } else if (kind == Kind.INVALIDATE_ALL) {
-      draws.use("Cache.invalidateAllAsync");
-      done = cache.invalidateAllAsync(List.of(OTHERS.get(0), KEY));
+      choices.use("Cache.invalidateAllAsync");
+      done = cache.invalidateAllAsync(List.of(OTHER_KEYS.get(0), KEY));
     } else {
-      draws.use("Cache.invalidateAsync");
+      choices.use("Cache.invalidateAsync");
       done = cache.invalidateAsync(KEY);
     }
     done.whenComplete(
         (nothing, error) -> {
           call.onAnswer(null, error);
           if (error == null) {
-            process.returned(begun, byTag);
+            process.onWriteSucceeded(begun, byTag);
           }
         });
   }
 
   /** Evicts as an application does: deletes the lease record, and the value after a pause. */
-  private void clearAdopted(Truth.Begun begun, long pauseNanos) {
+  private void clearAdopted(VersionOracle.WriteStart begun, long pauseNanos) {
     if (!server.revokeAdoptedLease()) {
       return;
     }
-    world.clockwork.after(
+    world.scheduler.after(
         pauseNanos,
         () -> {
           if (server.plainCommand("DEL", server.valueKey.bytes())) {
-            truth.returned(begun);
+            oracle.onWriteSucceeded(begun);
           }
         });
   }
 
   private void getWithOwnLoader(CacheProcess process, long amount) {
-    Cache<String, String> cache = process.opened();
+    Cache<String, String> cache = process.cache();
     if (world.config().loader() == null && world.config().bulkLoader() == null) {
       get(process, cache.options());
     } else if (amount % 3 == 0) {
       begin(process, "own refresh").read(cache.refresh(KEY));
     } else if (amount % 3 == 1 && world.config().bulkLoader() != null) {
-      draws.use("Cache.getAllAsync");
+      choices.use("Cache.getAllAsync");
       begin(process, "own bulk get")
           .read(
               cache
-                  .getAllAsync(List.of(OTHERS.get(0), KEY))
+                  .getAllAsync(List.of(OTHER_KEYS.get(0), KEY))
                   .<@Nullable String>thenApply(all -> all.get(KEY)));
     } else {
       CacheCall call = begin(process, "own get");
@@ -200,29 +200,29 @@ final class CacheOperations {
 
   /** Changes the row in the source of truth. */
   void change() {
-    long version = truth.change();
+    long version = oracle.change();
     world.trace.add("source", () -> "is at version " + version);
   }
 
   CompletableFuture<@Nullable String> get(
       CacheProcess process, CallOptions<String, String> options) {
-    Cache<String, String> cache = process.opened();
+    Cache<String, String> cache = process.cache();
     CacheCall call = begin(process, "get");
-    draws.use("Cache.getAsync");
+    choices.use("Cache.getAsync");
     return call.read(cache.getAsync(KEY, process.loaders.loader(options), options))
         .whenComplete((value, error) -> call.checkWait(options));
   }
 
   /** Reads the checked key together with one to three others, in varying order. */
   private void getAll(CacheProcess process, int amount, CallOptions<String, String> drawn) {
-    Cache<String, String> cache = process.opened();
-    List<String> keys = new ArrayList<>(OTHERS.subList(0, 1 + amount % OTHERS.size()));
+    Cache<String, String> cache = process.cache();
+    List<String> keys = new ArrayList<>(OTHER_KEYS.subList(0, 1 + amount % OTHER_KEYS.size()));
     keys.add(amount / 3 % (keys.size() + 1), KEY);
     if (amount % 2 == 0) {
       Collections.reverse(keys);
     }
     CallOptions<String, String> options = amount % 7 == 0 ? drawn.alwaysFresh() : drawn;
-    draws.use("Cache.tryGetAllAsync");
+    choices.use("Cache.tryGetAllAsync");
     CacheCall call = begin(process, "get of " + keys);
     cache
         .tryGetAllAsync(keys, process.loaders.bulkLoader(options), options)
@@ -238,7 +238,7 @@ final class CacheOperations {
 
   private void lookup(CacheProcess process, Cache<String, String> cache) {
     CacheCall call = begin(process, "lookup");
-    draws.use("Cache.lookupAsync");
+    choices.use("Cache.lookupAsync");
     long loadStartMillis = server.loadStartMillis();
     cache
         .lookupAsync(KEY)
@@ -257,15 +257,15 @@ final class CacheOperations {
   }
 
   private void put(CacheProcess process, CallOptions<String, String> drawn) {
-    draws.use("Cache.putAsync");
+    choices.use("Cache.putAsync");
     // A TTL would make a null value a negative entry, which the adopted form does not have.
-    CallOptions<String, String> options = settings.adopted ? process.opened().options() : drawn;
+    CallOptions<String, String> options = settings.adopted ? process.cache().options() : drawn;
     change();
-    Truth.Begun begun = truth.beginPut();
+    VersionOracle.WriteStart begun = oracle.beginPut();
     String value = values.put(begun.version(), world.config(), options);
     CacheCall call = begin(process, "put of version " + begun.version());
     process
-        .opened()
+        .cache()
         .putAsync(KEY, value, settings.tagged ? options.tags(TAG) : options)
         .whenComplete(
             (nothing, error) -> {
@@ -273,11 +273,11 @@ final class CacheOperations {
               if (error == null
                   && !(world.config().returnWhenQueued()
                       && process.putFailedSince(call.beganNanos()))) {
-                process.returned(begun, false);
+                process.onWriteSucceeded(begun, false);
               } else {
                 // The put may still reach Redis, but only until its deadline.
-                world.clockwork.after(
-                    Duration.ofSeconds(4).toNanos(), () -> truth.forgetPut(begun));
+                world.scheduler.after(
+                    Duration.ofSeconds(4).toNanos(), () -> oracle.forgetPut(begun));
               }
             });
   }

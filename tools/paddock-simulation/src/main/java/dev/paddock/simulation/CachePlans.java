@@ -114,7 +114,7 @@ final class CachePlans {
     return Stream.concat(Stream.of(kinds), Stream.of(more)).toArray(Kind[]::new);
   }
 
-  static Plan draw(Worlds kind, boolean tagged, int processes, SplittableRandom random) {
+  static Plan generate(Worlds kind, boolean tagged, int processes, SplittableRandom random) {
     Kind[] operations =
         switch (kind) {
           case BULK, OPTIONS -> BULK_OPERATIONS;
@@ -123,7 +123,7 @@ final class CachePlans {
           case ADOPTED -> ADOPTED_OPERATIONS;
           default -> OPERATIONS;
         };
-    Plan plan = Plan.draw(random, operations, tagged ? TAG_FAULTS : FAULTS, processes, 1);
+    Plan plan = Plan.generate(random, operations, tagged ? TAG_FAULTS : FAULTS, processes, 1);
     if (kind != Worlds.MIXED || random.nextInt(4) > 0) {
       return plan;
     }

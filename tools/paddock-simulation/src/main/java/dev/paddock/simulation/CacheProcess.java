@@ -28,15 +28,15 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class CacheProcess {
   /** The timeout for opening the store. */
-  static final Duration OPENING = Duration.ofSeconds(2);
+  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   final String name;
   final Machine machine;
   final CacheLoaders loaders;
   private final CacheWorld world;
   private final int slot;
-  private final Environment wires;
-  private @Nullable RedisTransport raw;
+  private final Environment networkEnv;
+  private @Nullable RedisTransport transport;
   private @Nullable Paddock paddock;
   private @Nullable Cache<String, String> cache;
   private int leasedLoads;
@@ -47,10 +47,10 @@ final class CacheProcess {
   /** The oldest version that this process may read. A rollback of Redis resets it. */
   private long floor;
 
-  private long floorAge;
+  private long floorRollbacks;
 
   /** The logical time at which this process last queued an invalidation. */
-  private long queuedMoment;
+  private long lastQueuedTick;
 
   /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
   private long putFailedNanos = -1;
@@ -64,10 +64,10 @@ final class CacheProcess {
   /** When the requeued invalidation was replayed. */
   private long replayedNanos;
 
-  CacheProcess(CacheWorld world, int slot, Environment wires) {
+  CacheProcess(CacheWorld world, int slot, Environment networkEnv) {
     this.world = world;
     this.slot = slot;
-    this.wires = wires;
+    this.networkEnv = networkEnv;
     name = "process" + slot;
     machine = world.newMachine();
     loaders = new CacheLoaders(world, name, machine);
@@ -77,18 +77,18 @@ final class CacheProcess {
     return cache != null;
   }
 
-  Cache<String, String> opened() {
+  Cache<String, String> cache() {
     return requireNonNull(cache);
   }
 
   /** Opens the cache, and retries until that succeeds. */
   void open() {
-    RedisTransport connection = world.server.redis.connect(world.connectionName(slot), wires);
-    raw = connection;
+    RedisTransport connection = world.server.redis.connect(world.connectionName(slot), networkEnv);
+    transport = connection;
     RedisFillStore.openAsync(
-            new Wire(machine, connection),
+            new ProcessConnection(machine, connection),
             machine,
-            new StoreOptions(OPENING, world.settings.commandTimeout))
+            new StoreOptions(CONNECT_TIMEOUT, world.settings.commandTimeout))
         .whenComplete(
             (store, error) -> {
               if (machine.isDead()) {
@@ -96,7 +96,7 @@ final class CacheProcess {
               }
               if (store == null) {
                 connection.close();
-                world.clockwork.after(Duration.ofMillis(200).toNanos(), this::open);
+                world.scheduler.after(Duration.ofMillis(200).toNanos(), this::open);
                 return;
               }
               build((environment, options) -> store);
@@ -115,8 +115,8 @@ final class CacheProcess {
     cache =
         world.settings.build(
             paddock.cache("c", world.values.codec(schema)),
-            (key, context) -> loaders.loader(opened().options()).loadAsync(key, context),
-            (keys, context) -> loaders.bulkLoader(opened().options()).loadAsync(keys, context));
+            (key, context) -> loaders.loader(cache().options()).loadAsync(key, context),
+            (keys, context) -> loaders.bulkLoader(cache().options()).loadAsync(keys, context));
     world.onCacheBuilt(cache.configuration());
   }
 
@@ -126,8 +126,8 @@ final class CacheProcess {
 
   void kill() {
     machine.kill();
-    if (raw != null) {
-      raw.close();
+    if (transport != null) {
+      transport.close();
     }
   }
 
@@ -138,9 +138,9 @@ final class CacheProcess {
         && started.key().endsWith(KEY)) {
       leasedLoads++;
     } else if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
-      putFailedNanos = world.clockwork.now();
+      putFailedNanos = world.scheduler.now();
     } else if (event instanceof CacheEvent.InvalidationQueued queued) {
-      queuedMoment = world.truth.begin().moment();
+      lastQueuedTick = world.oracle.begin().tick();
       requeued &= !queued.key().endsWith(KEY);
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow
         && overflow.key().endsWith(KEY)) {
@@ -152,15 +152,15 @@ final class CacheProcess {
     } else if (event instanceof CacheEvent.InvalidationReplayed replayed
         && replayed.key().endsWith(KEY)
         && requeued) {
-      replayedNanos = Math.min(replayedNanos, world.clockwork.now());
+      replayedNanos = Math.min(replayedNanos, world.scheduler.now());
     } else if (event instanceof CacheEvent.OutageServed) {
-      storeFailedNanos = world.clockwork.now();
+      storeFailedNanos = world.scheduler.now();
     } else if (event instanceof CacheEvent.StoreFailed failed
         && (failed.operation().equals("GET")
             || failed.operation().equals("MGET")
             || failed.operation().equals("RAISE")
             || failed.operation().equals("GET_OR_ACQUIRE"))) {
-      storeFailedNanos = world.clockwork.now();
+      storeFailedNanos = world.scheduler.now();
     }
   }
 
@@ -178,7 +178,7 @@ final class CacheProcess {
   }
 
   /** Returns whether a call may reject a value because it could predate a dropped invalidation. */
-  boolean distrusts(long loadStartMillis, long callNanos) {
+  boolean mayDistrust(long loadStartMillis, long callNanos) {
     if (droppedMillis == 0) {
       return false;
     }
@@ -195,24 +195,24 @@ final class CacheProcess {
 
   /** Returns the oldest version that a read may return, given this process's own writes. */
   long ownFloor() {
-    return floorAge == world.truth.age() ? floor : 0;
+    return floorRollbacks == world.oracle.rollbacks() ? floor : 0;
   }
 
   /** Records that an invalidation or put by this process has succeeded. */
-  void returned(Truth.Begun begun, boolean byTag) {
-    long certain = world.truth.certain(begun);
-    if (begun.age() == world.truth.age()) {
-      floor = floorAge == world.truth.age() ? Math.max(floor, certain) : certain;
-      floorAge = world.truth.age();
+  void onWriteSucceeded(VersionOracle.WriteStart begun, boolean byTag) {
+    long certain = world.oracle.guaranteedFloor(begun);
+    if (begun.rollbacks() == world.oracle.rollbacks()) {
+      floor = floorRollbacks == world.oracle.rollbacks() ? Math.max(floor, certain) : certain;
+      floorRollbacks = world.oracle.rollbacks();
     }
-    if (world.config().returnWhenQueued() && queuedMoment > begun.moment()) {
+    if (world.config().returnWhenQueued() && lastQueuedTick > begun.tick()) {
       return;
     }
     Duration late = CacheSettings.lag(world.config(), byTag);
     if (late.isZero()) {
-      world.truth.raise(begun, certain);
+      world.oracle.raiseFloor(begun, certain);
     } else {
-      world.clockwork.after(late.toNanos(), () -> world.truth.raise(begun, certain));
+      world.scheduler.after(late.toNanos(), () -> world.oracle.raiseFloor(begun, certain));
     }
   }
 }

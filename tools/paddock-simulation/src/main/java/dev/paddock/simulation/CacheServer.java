@@ -32,7 +32,7 @@ final class CacheServer {
   }
 
   void before(RedisRequest request) {
-    if (rules == null && request.keys().size() == 2 && concerns(request)) {
+    if (rules == null && request.keys().size() == 2 && isRelevant(request)) {
       rules =
           new FillRules(
               world, redis, valueKey, StoreKey.of(request.keys().get(1)), settings.adopted);
@@ -43,31 +43,31 @@ final class CacheServer {
   }
 
   void after(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
-    if (rules != null && concerns(request)) {
+    if (rules != null && isRelevant(request)) {
       rules.after(request, reply, error);
     }
   }
 
   /** Returns false for MGET, which changes nothing, and for requests on unchecked keys. */
-  private boolean concerns(RedisRequest request) {
+  private boolean isRelevant(RedisRequest request) {
     return request.keys().isEmpty()
         || (!request.name().equals("MGET") && StoreKey.of(request.keys().get(0)).equals(valueKey));
   }
 
   /** Records that the server has lost its data, or has gone back to older data. */
-  void forgot(boolean rolledBack) {
+  void onDataLost(boolean rolledBack) {
     if (rules != null) {
       if (rolledBack) {
-        rules.rolledBack();
+        rules.onRollback();
       } else {
-        rules.forgot();
+        rules.onDataLost();
       }
     }
   }
 
-  void clockSteps() {
+  void beforeClockJump() {
     if (rules != null) {
-      rules.clockSteps();
+      rules.beforeClockJump();
     }
   }
 
@@ -81,7 +81,7 @@ final class CacheServer {
             .forEach(key -> redis.command("DEL", key.bytes()));
       } else if (step.amount() % 2 == 0) {
         redis.command("DEL", rules.record().bytes());
-        rules.forgot();
+        rules.onDataLost();
       } else {
         redis.command("DEL", valueKey.bytes());
       }
@@ -96,7 +96,7 @@ final class CacheServer {
       return false;
     }
     if (rules != null) {
-      rules.forgot();
+      rules.onDataLost();
     }
     return true;
   }
@@ -108,7 +108,7 @@ final class CacheServer {
     } catch (RedisReplyException e) {
       return false;
     }
-    world.trace.add("app", () -> words[0] + " " + Texts.text((byte[]) words[1]));
+    world.trace.add("app", () -> words[0] + " " + RedisText.text((byte[]) words[1]));
     return true;
   }
 
@@ -128,9 +128,10 @@ final class CacheServer {
 
   /** Checks that the server granted at least as many leases as loads ran under one (I10). */
   void checkGranted(int loads) {
-    if (rules != null && loads > rules.granted()) {
+    if (rules != null && loads > rules.grantCount()) {
       world.violate(
-          Invariant.I10, loads + " loads under a lease, but only " + rules.granted() + " grants");
+          Invariant.I10,
+          loads + " loads under a lease, but only " + rules.grantCount() + " grants");
     }
   }
 }

@@ -36,43 +36,43 @@ final class CacheSettings {
   /** Whether one process uses another schema version, as in a rolling deployment. */
   final boolean twoSchemas;
 
-  private final Draws draws;
+  private final RandomChoices choices;
   private final SplittableRandom random;
   private final List<Consumer<Paddock.Builder>> processOptions = new ArrayList<>();
   private final List<Consumer<CacheBuilder<String, String>>> cacheOptions = new ArrayList<>();
   private final boolean ownLoader;
   private final boolean ownBulkLoader;
-  private final String keyStart;
+  private final String keyPrefix;
 
-  CacheSettings(Draws draws, boolean adopted) {
-    this.draws = draws;
-    this.random = draws.random;
+  CacheSettings(RandomChoices choices, boolean adopted) {
+    this.choices = choices;
+    this.random = choices.random;
     this.adopted = adopted;
-    commandTimeout = Duration.ofMillis(draws.on("Builder.commandTimeout") ? 100 : 1_000);
-    ownLoader = draws.on("CacheBuilder.loader");
-    ownBulkLoader = !ownLoader && draws.on("CacheBuilder.bulkLoader");
-    twoSchemas = !adopted && draws.rarely("Codec.schemaVersion");
+    commandTimeout = Duration.ofMillis(choices.chance("Builder.commandTimeout") ? 100 : 1_000);
+    ownLoader = choices.chance("CacheBuilder.loader");
+    ownBulkLoader = !ownLoader && choices.chance("CacheBuilder.bulkLoader");
+    twoSchemas = !adopted && choices.rareChance("Codec.schemaVersion");
     boolean prefixed = option("keyPrefix", "app:", CacheBuilder::keyPrefix);
     boolean formatted =
         option(
             "keyFormat",
             "id-",
             (builder, start) -> builder.keyFormat(key -> (start + key).getBytes(ISO_8859_1)));
-    keyStart = (adopted ? "" : prefixed ? "app:c:" : "c:") + (formatted ? "id-" : "");
-    drawLoading();
-    drawLimits();
+    keyPrefix = (adopted ? "" : prefixed ? "app:c:" : "c:") + (formatted ? "id-" : "");
+    chooseLoadOptions();
+    chooseLimits();
     if (adopted) {
       cacheOptions.add(builder -> builder.negativeTimeToLive(Duration.ZERO));
       tagged = false;
     } else {
-      Duration lag = draws.zeroOrMillis(20, 1_500);
+      Duration lag = choices.zeroOrMillis(20, 1_500);
       tagged = option("tagLag", lag, CacheBuilder::tagLag);
       if (tagged) {
-        option("tagSkew", draws.millis(50, 150), CacheBuilder::tagSkew);
+        option("tagSkew", choices.millis(50, 150), CacheBuilder::tagSkew);
       }
-      boolean alwaysFresh = drawExpiry();
+      boolean alwaysFresh = chooseExpiry();
       if (!alwaysFresh && !(tagged && lag.isZero())) {
-        drawNearCache();
+        chooseNearCache();
       }
     }
     option("adaptiveWaiting", true, CacheBuilder::adaptiveWaiting);
@@ -80,34 +80,34 @@ final class CacheSettings {
 
   private <T> boolean option(
       String name, T value, BiConsumer<CacheBuilder<String, String>, T> setter) {
-    boolean on = draws.on("CacheBuilder." + name);
+    boolean on = choices.chance("CacheBuilder." + name);
     if (on) {
       cacheOptions.add(builder -> setter.accept(builder, value));
     }
     return on;
   }
 
-  private void drawLoading() {
-    Duration lease = draws.millis(100, 800);
+  private void chooseLoadOptions() {
+    Duration lease = choices.millis(100, 800);
     option("leaseTime", lease, CacheBuilder::leaseTime);
     option("leaseFloor", lease, CacheBuilder::leaseFloor);
-    option("leaseCap", draws.millis(800, 3_000), CacheBuilder::leaseCap);
+    option("leaseCap", choices.millis(800, 3_000), CacheBuilder::leaseCap);
     option("refreshOnCaller", true, CacheBuilder::refreshOnCaller);
     option("copyValues", true, CacheBuilder::copyValues);
     option("shareUncachedResults", false, CacheBuilder::shareUncachedResults);
     option("taskDecorator", UnaryOperator.<Runnable>identity(), CacheBuilder::taskDecorator);
     option("renewal", false, CacheBuilder::renewal);
-    option("maxWait", draws.millis(50, 2_000), CacheBuilder::maxWait);
-    option("maxLoadTime", draws.millis(300, 2_000), CacheBuilder::maxLoadTime);
-    option("hardLoadTimeout", draws.millis(100, 300), CacheBuilder::hardLoadTimeout);
-    option("coolDown", draws.zeroOrMillis(50, 1_500), CacheBuilder::coolDown);
-    option("holdOff", draws.millis(50, 800), CacheBuilder::holdOff);
-    option("outageTimeToLive", draws.zeroOrMillis(50, 2_000), CacheBuilder::outageTimeToLive);
+    option("maxWait", choices.millis(50, 2_000), CacheBuilder::maxWait);
+    option("maxLoadTime", choices.millis(300, 2_000), CacheBuilder::maxLoadTime);
+    option("hardLoadTimeout", choices.millis(100, 300), CacheBuilder::hardLoadTimeout);
+    option("coolDown", choices.zeroOrMillis(50, 1_500), CacheBuilder::coolDown);
+    option("holdOff", choices.millis(50, 800), CacheBuilder::holdOff);
+    option("outageTimeToLive", choices.zeroOrMillis(50, 2_000), CacheBuilder::outageTimeToLive);
     option("otherwise", otherwise(), CacheBuilder::otherwise);
     option("enabled", random.nextInt(8) > 0, CacheBuilder::enabled);
   }
 
-  private void drawLimits() {
+  private void chooseLimits() {
     option("maxConcurrentLoads", random.nextInt(1, 3), CacheBuilder::maxConcurrentLoads);
     option("maxQueuedLoads", random.nextInt(3), CacheBuilder::maxQueuedLoads);
     option("maxQueuedInvalidations", random.nextInt(1, 4), CacheBuilder::maxQueuedInvalidations);
@@ -116,42 +116,44 @@ final class CacheSettings {
     option("maxBulkSize", random.nextInt(1, 5), CacheBuilder::maxBulkSize);
     option("maxValueBytes", Values.LARGE, CacheBuilder::maxValueBytes);
     if (ownBulkLoader) {
-      option("bulkWindow", draws.zeroOrMillis(1, 20), CacheBuilder::bulkWindow);
+      option("bulkWindow", choices.zeroOrMillis(1, 20), CacheBuilder::bulkWindow);
     }
     int permits = random.nextInt(1, 4);
     int queued = random.nextInt(3);
-    if (draws.on("Builder.maxConcurrentLoads")) {
+    if (choices.chance("Builder.maxConcurrentLoads")) {
       processOptions.add(builder -> builder.maxConcurrentLoads(permits));
     }
-    if (draws.on("Builder.maxQueuedLoads")) {
+    if (choices.chance("Builder.maxQueuedLoads")) {
       processOptions.add(builder -> builder.maxQueuedLoads(queued));
     }
   }
 
   /** Chooses the expiry options, and returns whether {@code alwaysFresh} was set. */
-  private boolean drawExpiry() {
-    option("timeToLive", draws.millis(200, 4_000), CacheBuilder::timeToLive);
-    option("negativeTimeToLive", draws.zeroOrMillis(200, 4_000), CacheBuilder::negativeTimeToLive);
+  private boolean chooseExpiry() {
+    option("timeToLive", choices.millis(200, 4_000), CacheBuilder::timeToLive);
+    option(
+        "negativeTimeToLive", choices.zeroOrMillis(200, 4_000), CacheBuilder::negativeTimeToLive);
     option("jitter", random.nextInt(3) * 0.25, CacheBuilder::jitter);
     option("compressAbove", random.nextInt(Values.LARGE), CacheBuilder::compressAbove);
     if (!option("earlyRefresh", random.nextDouble(0.2, 4), CacheBuilder::earlyRefresh)) {
       option("earlyRefreshAt", random.nextDouble(0.2, 1), CacheBuilder::earlyRefreshAt);
     }
-    boolean stale = option("serveStaleFor", draws.millis(500, 6_000), CacheBuilder::serveStaleFor);
-    stale |= option("failSafeFor", draws.millis(300, 5_000), CacheBuilder::failSafeFor);
+    boolean stale =
+        option("serveStaleFor", choices.millis(500, 6_000), CacheBuilder::serveStaleFor);
+    stale |= option("failSafeFor", choices.millis(300, 5_000), CacheBuilder::failSafeFor);
     boolean soft =
-        stale && option("softLoadTimeout", draws.millis(1, 100), CacheBuilder::softLoadTimeout);
+        stale && option("softLoadTimeout", choices.millis(1, 100), CacheBuilder::softLoadTimeout);
     return !soft && option("alwaysFresh", true, (builder, on) -> builder.alwaysFresh());
   }
 
-  private void drawNearCache() {
+  private void chooseNearCache() {
     // Leave room for all keys, because Caffeine's evictions do not depend on the seed.
     if (option("nearMaxEntries", 10L, CacheBuilder::nearMaxEntries)
         || option(
             "nearMaxWeight",
             10_000L,
             (builder, weight) -> builder.nearMaxWeight(weight, (key, value) -> key.length()))) {
-      option("nearTimeToLive", draws.millis(20, 2_000), CacheBuilder::nearTimeToLive);
+      option("nearTimeToLive", choices.millis(20, 2_000), CacheBuilder::nearTimeToLive);
     }
   }
 
@@ -170,7 +172,7 @@ final class CacheSettings {
   }
 
   StoreKey redisKey(String key) {
-    return StoreKey.of(keyStart + key);
+    return StoreKey.of(keyPrefix + key);
   }
 
   Paddock build(Paddock.Builder builder) {
@@ -191,29 +193,29 @@ final class CacheSettings {
     return builder.build();
   }
 
-  CallOptions<String, String> drawCall(CallOptions<String, String> defaults) {
+  CallOptions<String, String> randomCallOptions(CallOptions<String, String> defaults) {
     CallOptions<String, String> options = defaults;
-    if (draws.on("CallOptions.maxWait")) {
-      options = options.maxWait(draws.zeroOrMillis(1, 2_000));
+    if (choices.chance("CallOptions.maxWait")) {
+      options = options.maxWait(choices.zeroOrMillis(1, 2_000));
     }
-    if (draws.on("CallOptions.otherwise")) {
+    if (choices.chance("CallOptions.otherwise")) {
       options = options.otherwise(random.nextInt(3) == 0 ? Otherwise.fail() : otherwise());
     }
-    if (draws.on("CallOptions.allowStale")) {
+    if (choices.chance("CallOptions.allowStale")) {
       options = options.allowStale();
-    } else if (draws.rarely("CallOptions.alwaysFresh")) {
+    } else if (choices.rareChance("CallOptions.alwaysFresh")) {
       options = options.alwaysFresh();
     }
-    if (draws.on("CallOptions.timeToLive")) {
-      options = options.timeToLive(draws.millis(50, 3_000));
+    if (choices.chance("CallOptions.timeToLive")) {
+      options = options.timeToLive(choices.millis(50, 3_000));
     }
-    if (draws.on("CallOptions.expectMiss")) {
+    if (choices.chance("CallOptions.expectMiss")) {
       options = options.expectMiss();
     }
-    if (draws.rarely("CallOptions.bypass")) {
+    if (choices.rareChance("CallOptions.bypass")) {
       options = options.bypass();
     }
-    if (tagged && draws.on("CallOptions.tags")) {
+    if (tagged && choices.chance("CallOptions.tags")) {
       options = options.tags(TAG);
     }
     return options;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.CacheProcess.OPENING;
+import static dev.paddock.simulation.CacheProcess.CONNECT_TIMEOUT;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheConfiguration;
@@ -25,13 +25,13 @@ final class CacheWorld extends World {
   /** The key whose values and leases are checked. */
   static final String KEY = "k";
 
-  final Truth truth = new Truth();
-  final Draws draws;
+  final VersionOracle oracle = new VersionOracle();
+  final RandomChoices choices;
   final CacheSettings settings;
   final Values values;
   final CacheServer server;
 
-  private final Environment wires = networkEnvironment();
+  private final Environment networkEnv = networkEnvironment();
   private final CacheOperations operations;
 
   /** The current process of each slot. */
@@ -43,30 +43,30 @@ final class CacheWorld extends World {
   /** Null until the first process has built its cache. */
   private @Nullable CacheConfiguration<String, String> config;
 
-  private boolean calm;
+  private boolean faultFree;
 
   private CacheWorld(
       long seed,
       Plan plan,
       SplittableRandom random,
       boolean traced,
-      Draws draws,
+      RandomChoices choices,
       CacheSettings settings) {
     super(seed, plan, PROCESSES, 1, random, traced);
-    this.draws = draws;
+    this.choices = choices;
     this.settings = settings;
-    values = new Values(this, draws, settings);
+    values = new Values(this, choices, settings);
     server = new CacheServer(this, settings);
     operations = new CacheOperations(this);
-    server.redis.setObserver(new Rules());
+    server.redis.setObserver(new RequestChecker());
   }
 
-  static World of(Worlds kind, long seed, UnaryOperator<Plan> cut, boolean traced) {
+  static World of(Worlds kind, long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     SplittableRandom random = new SplittableRandom(seed);
-    Draws draws = new Draws(kind, random.split());
-    CacheSettings settings = new CacheSettings(draws, kind == Worlds.ADOPTED);
-    Plan plan = CachePlans.draw(kind, settings.tagged, PROCESSES, random.split());
-    return new CacheWorld(seed, cut.apply(plan), random, traced, draws, settings);
+    RandomChoices choices = new RandomChoices(kind, random.split());
+    CacheSettings settings = new CacheSettings(choices, kind == Worlds.ADOPTED);
+    Plan plan = CachePlans.generate(kind, settings.tagged, PROCESSES, random.split());
+    return new CacheWorld(seed, planFilter.apply(plan), random, traced, choices, settings);
   }
 
   CacheConfiguration<String, String> config() {
@@ -78,8 +78,8 @@ final class CacheWorld extends World {
   }
 
   /** Returns whether the final checks have begun, during which no load fails or hangs. */
-  boolean isCalm() {
-    return calm;
+  boolean isFaultFree() {
+    return faultFree;
   }
 
   int runningLoads() {
@@ -87,8 +87,8 @@ final class CacheWorld extends World {
   }
 
   /** Checks each request that Redis executes. */
-  private final class Rules extends Watcher {
-    Rules() {
+  private final class RequestChecker extends Watcher {
+    RequestChecker() {
       super(0);
     }
 
@@ -106,7 +106,7 @@ final class CacheWorld extends World {
 
   @Override
   boolean isRepeatable(RedisRequest request) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     return !name.equals("PUT") && !name.startsWith("EVAL");
   }
 
@@ -117,7 +117,7 @@ final class CacheWorld extends World {
 
   @Override
   String inputs() {
-    return super.inputs() + draws.inputs();
+    return super.inputs() + choices.inputs();
   }
 
   @Override
@@ -126,11 +126,11 @@ final class CacheWorld extends World {
       processes.add(newProcess(i));
       processes.get(i).open();
     }
-    clockwork.runUntil(() -> allOpen() || isOver(), OPENING.toNanos() * 4);
+    scheduler.runUntil(() -> allOpen() || hasViolation(), CONNECT_TIMEOUT.toNanos() * 4);
   }
 
   private CacheProcess newProcess(int slot) {
-    CacheProcess process = new CacheProcess(this, slot, wires);
+    CacheProcess process = new CacheProcess(this, slot, networkEnv);
     loaders.add(process.loaders);
     return process;
   }
@@ -146,20 +146,20 @@ final class CacheWorld extends World {
   }
 
   @Override
-  void forgot(int index, boolean rolledBack) {
+  void onDataLost(int index, boolean rolledBack) {
     if (rolledBack) {
-      truth.setBack();
+      oracle.onRollback();
     }
-    server.forgot(rolledBack);
+    server.onDataLost(rolledBack);
   }
 
   @Override
-  void clockSteps(int index) {
-    server.clockSteps();
+  void beforeClockJump(int index) {
+    server.beforeClockJump();
   }
 
   @Override
-  void suffer(Step step) {
+  void injectFault(Step step) {
     if (step.kind() == Kind.EVICTION) {
       server.evict(step);
     }
@@ -173,17 +173,17 @@ final class CacheWorld extends World {
     }
     process.kill();
     CacheProcess next = replace(slot);
-    clockwork.after(Duration.ofMillis(50).toNanos(), next::open);
+    scheduler.after(Duration.ofMillis(50).toNanos(), next::open);
   }
 
   @Override
-  void operate(Step step) {
-    operations.run(processes.get(step.who()), step);
+  void runOperation(Step step) {
+    operations.run(processes.get(step.target()), step);
   }
 
   @Override
-  void settle() {
-    calm = true;
+  void runFinalChecks() {
+    faultFree = true;
     new CacheFinalChecks(this, processes, operations).run();
   }
 }

@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
  * alone.
  */
 final class ChangeLogWorld extends OutboxWorld {
-  private static final Duration MOMENT = Duration.ofMillis(20);
+  private static final Duration SHORT_PAUSE = Duration.ofMillis(20);
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   /** The route of each process. Dead processes are kept, since their changes may be unlogged. */
-  private final Map<Pod, LoggingRoute> routes = new LinkedHashMap<>();
+  private final Map<Pod, ChangeLogRoute> routes = new LinkedHashMap<>();
 
   /** Values that were cached while the change log was bypassed, and so may be stale. */
-  private final Set<String> unchecked = new HashSet<>();
+  private final Set<String> uncheckedValues = new HashSet<>();
 
   private final boolean sharded;
   private long logDownUntilNanos;
@@ -55,31 +55,31 @@ final class ChangeLogWorld extends OutboxWorld {
     if (writerCutOff && slot(request.client()) == 0) {
       return RequestFate.LOST_REQUEST;
     }
-    boolean forLog = request.keys().stream().map(Texts::text).anyMatch(ChangeLog.KEY::equals);
-    if (forLog && clockwork.now() < logDownUntilNanos) {
+    boolean forLog = request.keys().stream().map(RedisText::text).anyMatch(ChangeLog.KEY::equals);
+    if (forLog && scheduler.now() < logDownUntilNanos) {
       return random.nextBoolean() ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
     }
     if (forLog && slowForWriter && slot(request.client()) == 0) {
-      return RequestFate.DELIVERED.delayed(MOMENT.multipliedBy(3), Duration.ZERO);
+      return RequestFate.DELIVERED.delayed(SHORT_PAUSE.multipliedBy(3), Duration.ZERO);
     }
     return network.fate(slot(request.client()), 0, request, () -> isRepeatable(request));
   }
 
   @Override
   DeliveryRoute routeOf(Pod pod) {
-    return routes.computeIfAbsent(pod, each -> new LoggingRoute(this, each, sharded));
+    return routes.computeIfAbsent(pod, each -> new ChangeLogRoute(this, each, sharded));
   }
 
-  private LoggingRoute route(Pod pod) {
+  private ChangeLogRoute route(Pod pod) {
     return requireNonNull(routes.get(pod));
   }
 
   @Override
-  void executed(RedisRequest request, @Nullable Object reply) {
+  void afterCommand(RedisRequest request, @Nullable Object reply) {
     routes.forEach(
         (pod, route) -> {
           if (pod.client.equals(request.client())) {
-            route.onExecuted(Texts.name(request));
+            route.onExecuted(RedisText.name(request));
           }
         });
   }
@@ -87,7 +87,7 @@ final class ChangeLogWorld extends OutboxWorld {
   @Override
   void read(Pod pod, Step step) {
     if (sharded && step.kind() == Kind.LOOKUP && random.nextInt(4) == 0) {
-      failLog(draws.millis(50, 2_000));
+      failLog(choices.millis(50, 2_000));
     }
     for (SourceRow row : source.rows) {
       Snapshot snapshot = snapshot(pod, row);
@@ -99,12 +99,12 @@ final class ChangeLogWorld extends OutboxWorld {
               load(snapshot);
             }
           },
-          draws.millis(0, random.nextBoolean() ? 3_000 : 20).toNanos());
+          choices.millis(0, random.nextBoolean() ? 3_000 : 20).toNanos());
     }
   }
 
   private void failLog(Duration time) {
-    logDownUntilNanos = clockwork.now() + time.toNanos();
+    logDownUntilNanos = scheduler.now() + time.toNanos();
     trace.add("FAULT", () -> "the change log is out of reach for " + time.toMillis() + " ms");
   }
 
@@ -128,7 +128,7 @@ final class ChangeLogWorld extends OutboxWorld {
                     if (!unchanged) {
                       context.skipCaching();
                     } else if (unlogged || !route(pod).log.isAvailable()) {
-                      unchecked.add(snapshot.value);
+                      uncheckedValues.add(snapshot.value);
                     }
                     return source.<@Nullable String>delayed(pod, snapshot.value);
                   });
@@ -138,7 +138,7 @@ final class ChangeLogWorld extends OutboxWorld {
 
   @Override
   void checkFreshness() {
-    within(RECOVERY.plus(RECOVERY), () -> pods.stream().allMatch(this::usesLog));
+    runUntil(RECOVERY.plus(RECOVERY), () -> pods.stream().allMatch(this::usesLog));
     for (Pod pod : pods) {
       if (!usesLog(pod) || outbox(pod).isInOutage()) {
         violate(Invariant.I32, pod.name + " has not noticed the end of an outage");
@@ -146,7 +146,7 @@ final class ChangeLogWorld extends OutboxWorld {
     }
     for (SourceRow row : source.rows) {
       String cached = cached(row);
-      if (cached != null && unchecked.contains(cached)) {
+      if (cached != null && uncheckedValues.contains(cached)) {
         var unused =
             pods.get(0).call("evict " + cached, pods.get(0).cache().invalidateAsync(row.key));
         awaitAnswers();
@@ -164,13 +164,13 @@ final class ChangeLogWorld extends OutboxWorld {
   }
 
   private boolean usesLog(Pod pod) {
-    return route(pod).log.isAvailable() && clockwork.now() >= logDownUntilNanos;
+    return route(pod).log.isAvailable() && scheduler.now() >= logDownUntilNanos;
   }
 
   private void checkRepeats() {
     boolean restarted =
         Stream.of(Kind.RESTART, Kind.RESTART_LOST, Kind.ROLLED_BACK)
-            .anyMatch(injected::containsKey);
+            .anyMatch(faultCounts::containsKey);
     for (Pod pod : pods) {
       if (!restarted && outbox(pod).state().repeated() > 0) {
         violate(Invariant.I32, pod.name + " has repeated rows although Redis never restarted");
@@ -201,7 +201,7 @@ final class ChangeLogWorld extends OutboxWorld {
     Snapshot old = snapshot(pods.get(1), row);
     slowForWriter = true;
     var unused = pods.get(0).call("deliver " + row.key, commit(row));
-    pause(MOMENT);
+    pause(SHORT_PAUSE);
     if (isStored(old)) {
       violate(Invariant.I30, old.value + " was stored during the delivery of its change");
     }
@@ -218,7 +218,7 @@ final class ChangeLogWorld extends OutboxWorld {
       violate(Invariant.I32, pod.name + " lets the next writer wait in an outage too");
     }
     writerCutOff = false;
-    if (!within(RECOVERY, () -> !outbox(pod).isInOutage())) {
+    if (!runUntil(RECOVERY, () -> !outbox(pod).isInOutage())) {
       violate(Invariant.I32, pod.name + " has not noticed the end of an outage");
     }
   }
@@ -238,26 +238,26 @@ final class ChangeLogWorld extends OutboxWorld {
 
   private CompletableFuture<Boolean> commit(SourceRow row) {
     Pod pod = pods.get(0);
-    pause(MOMENT);
+    pause(SHORT_PAUSE);
     SimulatedOutbox.Transaction transaction =
         outbox(pod).insert(List.of(route(pod).invalidator().ofKey(pod.cache(), row.key)));
-    row.truth.change();
+    row.oracle.change();
     transaction.commit();
     return transaction.afterCommit();
   }
 
   private void write(SourceRow row) {
     CompletableFuture<Boolean> delivered = commit(row);
-    if (!within(SECOND, () -> delivered.getNow(false))) {
+    if (!runUntil(SECOND, () -> delivered.getNow(false))) {
       violate(Invariant.I32, "the write of " + row.key + " was not delivered within a second");
     }
-    pause(MOMENT);
+    pause(SHORT_PAUSE);
   }
 
   private boolean isStored(Snapshot snapshot) {
     load(snapshot);
     awaitAnswers();
-    pause(MOMENT);
+    pause(SHORT_PAUSE);
     return snapshot.value.equals(cached(snapshot.row));
   }
 

@@ -7,7 +7,7 @@ package dev.paddock.simulation;
 import static dev.paddock.simulation.AppConnection.BACKGROUND;
 import static dev.paddock.simulation.AppConnection.CALLER;
 import static dev.paddock.simulation.AppConnection.bytes;
-import static dev.paddock.simulation.Texts.text;
+import static dev.paddock.simulation.RedisText.text;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -74,7 +74,7 @@ final class ClaimApp {
         pending == null ? completedFuture(true) : pending.settled();
     pod.call(
         "read " + key,
-        trusted.thenCompose(yes -> yes ? get(key, start) : withoutRedis(key, start)));
+        trusted.thenCompose(yes -> yes ? get(key, start) : loadWithoutRedis(key, start)));
   }
 
   private CompletableFuture<Boolean> get(String key, long start) {
@@ -83,7 +83,7 @@ final class ClaimApp {
         .handle(
             (found, failure) -> {
               if (failure != null) {
-                return withoutRedis(key, start);
+                return loadWithoutRedis(key, start);
               }
               coordinator.onRead(bytes(key), found != null);
               return found == null ? claim(key, start, Reach.FLEET, null) : hit(key, start, found);
@@ -105,7 +105,7 @@ final class ClaimApp {
     return new AppKey.Found<>(text(found));
   }
 
-  private CompletableFuture<Boolean> withoutRedis(String key, long start) {
+  private CompletableFuture<Boolean> loadWithoutRedis(String key, long start) {
     return claim(key, start, random.nextInt(4) == 0 ? Reach.CALLER : Reach.OUTAGE, null);
   }
 
@@ -115,9 +115,9 @@ final class ClaimApp {
         new Claimant(
             random.nextInt(8) == 0 ? "another method" : "the method",
             random.nextInt(3) == 0,
-            random.nextInt(8) == 0 ? world.draws.zeroOrMillis(1, 6_000).toNanos() : 0,
+            random.nextInt(8) == 0 ? world.choices.zeroOrMillis(1, 6_000).toNanos() : 0,
             random.nextInt(40) == 0);
-    CompletableFuture<Boolean> left =
+    CompletableFuture<Boolean> cancelled =
         random.nextInt(12) == 0 ? pause(3) : new CompletableFuture<>();
     SimulatedKey missed =
         new SimulatedKey(
@@ -131,8 +131,9 @@ final class ClaimApp {
             () -> {});
     return new ClaimLoop<>(missed, () -> claimant, null, hit)
         .retrieve(
-            open -> load(open, key, reach, hit != null, left).thenApply(ended -> "its own value"),
-            left)
+            open ->
+                load(open, key, reach, hit != null, cancelled).thenApply(ended -> "its own value"),
+            cancelled)
         .handleAsync(
             (value, failure) -> {
               if (failure != null && !isExpected(Completions.unwrap(failure))) {
@@ -156,7 +157,11 @@ final class ClaimApp {
   // ---------------------------------------------------------------- loads
 
   private CompletableFuture<Boolean> load(
-      OpenLoad open, String key, Reach reach, boolean refresh, CompletableFuture<Boolean> left) {
+      OpenLoad open,
+      String key,
+      Reach reach,
+      boolean refresh,
+      CompletableFuture<Boolean> cancelled) {
     if (!open.isGranted()) {
       return pause(20);
     }
@@ -174,14 +179,14 @@ final class ClaimApp {
       pause(world.loadMillis).thenRun(() -> redis.remove(new KeyRange(key, false)));
     }
     Load load = new Load(open, value);
-    int millis = world.strikes(Kind.LONG_LOAD) ? 4_000 : world.loadMillis;
+    int millis = world.shouldInject(Kind.LONG_LOAD) ? 4_000 : world.loadMillis;
     return pause(millis)
-        .thenCompose(loaded -> world.loadChangesItsKey() ? changeItself(load) : DONE)
+        .thenCompose(loaded -> world.loadChangesItsKey() ? writeDuringLoad(load) : DONE)
         .thenCompose(changed -> random.nextBoolean() ? pause(world.loadMillis) : DONE)
-        .thenCompose(ended -> end(load, left));
+        .thenCompose(ended -> end(load, cancelled));
   }
 
-  private CompletableFuture<Boolean> changeItself(Load load) {
+  private CompletableFuture<Boolean> writeDuringLoad(Load load) {
     KeyRange key = new KeyRange(load.value.key, false);
     return switch (random.nextInt(5)) {
       case 0 -> put(key.text(), load);
@@ -191,14 +196,14 @@ final class ClaimApp {
     };
   }
 
-  private CompletableFuture<Boolean> end(Load load, CompletableFuture<Boolean> left) {
-    if (world.strikes(Kind.FAILING_LOAD)) {
+  private CompletableFuture<Boolean> end(Load load, CompletableFuture<Boolean> cancelled) {
+    if (world.shouldInject(Kind.FAILING_LOAD)) {
       return failedFuture(new SQLException("the source failed"));
     }
     return switch (random.nextInt(20)) {
       case 0, 1 -> DONE;
       case 2 -> {
-        left.complete(true);
+        cancelled.complete(true);
         yield failedFuture(new CancellationException());
       }
       case 3, 4, 5, 6 -> {
@@ -255,7 +260,7 @@ final class ClaimApp {
       put.sent = true;
       return pod.call(
           "put " + value + " in " + key,
-          inOrder(change, List.of(put), () -> redis.set(CALLER, key, value)));
+          writeInOrder(change, List.of(put), () -> redis.set(CALLER, key, value)));
     }
     pod.trace(() -> "puts " + value + " in " + key + " in the background");
     writes.put(
@@ -264,9 +269,9 @@ final class ClaimApp {
           put.sent = true;
           return redis
               .inBackground(() -> redis.set(BACKGROUND, key, value))
-              .whenComplete((ignored, failure) -> ended(List.of(put), failure));
+              .whenComplete((ignored, failure) -> recordOutcome(List.of(put), failure));
         });
-    return returned(List.of(put));
+    return afterWrite(List.of(put));
   }
 
   private CompletableFuture<Boolean> evict(KeyRange range, @Nullable Load own) {
@@ -279,11 +284,11 @@ final class ClaimApp {
     Writes.Change change = change(range, null, own);
     String what = "evict " + range.text() + (own == null ? "" : " in " + own.value.text);
     if (!world.writesInBackground()) {
-      return pod.call(what, inOrder(change, begun, () -> redis.remove(range)));
+      return pod.call(what, writeInOrder(change, begun, () -> redis.remove(range)));
     }
     pod.trace(() -> what + " in the background");
     writes.evict(change);
-    return returned(begun);
+    return afterWrite(begun);
   }
 
   /** Evicts, commits the change a little later, and then revokes the loads in progress. */
@@ -300,8 +305,8 @@ final class ClaimApp {
                       history.begin(pod, Effect.FENCE, range, own == null ? null : own.value);
                   Writes.Pending fence = writes.fence(change(range, null, own));
                   return world.writesInBackground()
-                      ? returned(begun)
-                      : fence.settled().thenCompose(fenced -> returned(begun));
+                      ? afterWrite(begun)
+                      : fence.settled().thenCompose(fenced -> afterWrite(begun));
                 }));
   }
 
@@ -311,7 +316,7 @@ final class ClaimApp {
     return new Writes.Change(range, value, redis, grants, revokes);
   }
 
-  private CompletableFuture<Boolean> inOrder(
+  private CompletableFuture<Boolean> writeInOrder(
       Writes.Change change, List<Write> begun, Supplier<CompletableFuture<?>> command) {
     Writes.Write write = writes.begin(change);
     return write
@@ -325,13 +330,13 @@ final class ClaimApp {
               } else {
                 write.failed(failure);
               }
-              ended(begun, failure);
+              recordOutcome(begun, failure);
               return true;
             })
-        .thenCompose(ended -> returned(begun));
+        .thenCompose(ended -> afterWrite(begun));
   }
 
-  private void ended(List<Write> begun, @Nullable Throwable failure) {
+  private void recordOutcome(List<Write> begun, @Nullable Throwable failure) {
     for (Write write : begun) {
       if (failure == null) {
         write.confirmed = history.tick();
@@ -342,7 +347,7 @@ final class ClaimApp {
   }
 
   /** Records that a write has returned, and sometimes follows it with a read or put of the key. */
-  private CompletableFuture<Boolean> returned(List<Write> begun) {
+  private CompletableFuture<Boolean> afterWrite(List<Write> begun) {
     begun.forEach(write -> write.returned = history.tick());
     String key = begun.get(random.nextInt(begun.size())).key;
     int next = random.nextInt(8);

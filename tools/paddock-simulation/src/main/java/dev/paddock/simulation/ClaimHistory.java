@@ -36,7 +36,7 @@ final class ClaimHistory {
     final int version;
 
     /** The load whose method made this write, or null. */
-    final @Nullable Value own;
+    final @Nullable Value madeByLoad;
 
     final long begun = tick();
 
@@ -55,12 +55,12 @@ final class ClaimHistory {
     /** Whether Redis lost the write, or rejected its lease revocation. */
     boolean lost;
 
-    private Write(Pod pod, Effect effect, String key, @Nullable Value own) {
+    private Write(Pod pod, Effect effect, String key, @Nullable Value madeByLoad) {
       this.pod = pod;
       this.effect = effect;
       this.key = key;
       this.version = version(key);
-      this.own = own;
+      this.madeByLoad = madeByLoad;
     }
 
     @Override
@@ -89,10 +89,10 @@ final class ClaimHistory {
     boolean refresh;
 
     /** Whether a put was stored while this value was loading. */
-    boolean outlastedPut;
+    boolean overlappedPut;
 
     /** Whether the load may be stored despite a put: it ran too long, or the key was deleted. */
-    boolean escapesPuts;
+    boolean mayIgnorePuts;
 
     private Value(Pod pod, String key, @Nullable Write put) {
       this.pod = pod;
@@ -134,9 +134,9 @@ final class ClaimHistory {
         .toList();
   }
 
-  List<Write> begin(Pod pod, Effect effect, KeyRange range, @Nullable Value own) {
+  List<Write> begin(Pod pod, Effect effect, KeyRange range, @Nullable Value madeByLoad) {
     List<Write> begun =
-        keysOf(range).stream().map(key -> new Write(pod, effect, key, own)).toList();
+        keysOf(range).stream().map(key -> new Write(pod, effect, key, madeByLoad)).toList();
     writes.addAll(begun);
     return begun;
   }
@@ -148,7 +148,7 @@ final class ClaimHistory {
     return value;
   }
 
-  void idle(Pod pod) {
+  void recordIdle(Pod pod) {
     for (Write write : writes) {
       if (write.pod.equals(pod) && write.returned != NEVER && write.settled == NEVER) {
         write.settled = tick();
@@ -156,12 +156,12 @@ final class ClaimHistory {
     }
   }
 
-  void rolledBack() {
+  void onRollback() {
     writes.forEach(write -> write.lost = true);
   }
 
   /** Marks a key's pending writes as lost, because Redis may have rejected their revocation. */
-  void refused(Pod pod, String key) {
+  void recordRejection(Pod pod, String key) {
     for (Write write : writes) {
       write.lost |=
           write.pod.equals(pod)
@@ -210,27 +210,27 @@ final class ClaimHistory {
           && (Math.min(put.confirmed, put.settled) < write.begun
               || (inOrder && put.pod.equals(write.pod) && put.returned < write.begun));
     }
-    if (value.equals(write.own) || (value.unprotected && !value.pod.equals(write.pod))) {
+    if (value.equals(write.madeByLoad) || (value.unprotected && !value.pod.equals(write.pod))) {
       return false;
     }
     return switch (write.effect) {
-      case PUT -> !value.outlastedPut || (world.healthy && !value.escapesPuts);
+      case PUT -> !value.overlappedPut || (world.healthy && !value.mayIgnorePuts);
       // Under faults, a later put may take the place of an eviction that revoked nothing.
-      case EVICTION -> world.healthy || !value.outlastedPut;
+      case EVICTION -> world.healthy || !value.overlappedPut;
       case FENCE -> world.healthy && value.filled > write.settled;
     };
   }
 
   // ---------------------------------------------------------------- the server
 
-  void deleted(String key) {
+  void recordDelete(String key) {
     lastDeleted.put(key, tick());
   }
 
-  void offered(String text, boolean stored, Duration maxLoadTime) {
+  void recordFill(String text, boolean stored, Duration maxLoadTime) {
     Value value = requireNonNull(values.get(text));
-    value.outlastedPut |= lastPutStored.getOrDefault(value.key, 0L) > value.begun;
-    value.escapesPuts |=
+    value.overlappedPut |= lastPutStored.getOrDefault(value.key, 0L) > value.begun;
+    value.mayIgnorePuts |=
         lastDeleted.getOrDefault(value.key, 0L) > value.begun
             || world.server().clockMillis() - value.begunMillis >= 2 * maxLoadTime.toMillis();
     if (stored) {
@@ -242,8 +242,8 @@ final class ClaimHistory {
   void checkFill(String before, String after) {
     Write put = requireNonNull(values.get(before)).put;
     Value value = requireNonNull(values.get(after));
-    boolean refreshesIt = value.refresh && !value.outlastedPut;
-    if (put != null && !value.equals(put.own) && !refreshesIt) {
+    boolean refreshesIt = value.refresh && !value.overlappedPut;
+    if (put != null && !value.equals(put.madeByLoad) && !refreshesIt) {
       world.violate(Invariant.I22, "the fill of " + after + " replaced " + before);
     }
   }
@@ -252,9 +252,9 @@ final class ClaimHistory {
   void checkSet(String before, String after, boolean background) {
     Value value = requireNonNull(values.get(after));
     lastPutStored.put(value.key, tick());
-    if (value.put != null && value.put.own != null && !before.isEmpty()) {
+    if (value.put != null && value.put.madeByLoad != null && !before.isEmpty()) {
       // Puts may land out of order, with or without revocations.
-      value.put.own.escapesPuts = true;
+      value.put.madeByLoad.mayIgnorePuts = true;
     }
     Write replaced = putBy(value.pod, before);
     if (background && replaced != null && replaced.begun > value.begun) {
@@ -276,7 +276,7 @@ final class ClaimHistory {
       if (put.pod.equals(pod)
           && put.effect == Effect.PUT
           && !put.sent
-          && (put.own == null || world.healthy)
+          && (put.madeByLoad == null || world.healthy)
           && !pod.overflowed
           && !isSuperseded(put)) {
         world.violate(Invariant.I22, put + " was never sent");

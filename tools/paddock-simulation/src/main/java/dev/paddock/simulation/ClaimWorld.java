@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 final class ClaimWorld extends FleetWorld {
   static final List<String> KEYS = List.of("c::a1", "c::a2", "c::b1", "c::b2");
   static final KeyRange ALL = new KeyRange("c::*", true);
-  private static final KeyRange SOME = new KeyRange("c::a?", true);
-  private static final Set<Kind> HARMLESS =
+  private static final KeyRange SOME_KEYS = new KeyRange("c::a?", true);
+  private static final Set<Kind> HARMLESS_FAULTS =
       Set.of(Kind.FAILING_LOAD, Kind.LONG_LOAD, Kind.RATE, Kind.WALL_STEP);
 
   final ClaimHistory history = new ClaimHistory(this);
@@ -62,8 +62,8 @@ final class ClaimWorld extends FleetWorld {
     super(setup, traced);
     healthy =
         plan.steps().stream()
-            .allMatch(step -> !step.kind().isFault() || HARMLESS.contains(step.kind()));
-    ttl = random.nextInt(4) == 0 ? draws.millis(20, 1_000) : Duration.ofMinutes(30);
+            .allMatch(step -> !step.kind().isFault() || HARMLESS_FAULTS.contains(step.kind()));
+    ttl = random.nextInt(4) == 0 ? choices.millis(20, 1_000) : Duration.ofMinutes(30);
     loadMillis = List.of(3, 30, 300).get(random.nextInt(3));
     handOffNanos = random.nextBoolean() ? 5_000_000 : 100_000;
     knownPrefix = random.nextInt(4) == 0 ? "" : "c::";
@@ -86,50 +86,52 @@ final class ClaimWorld extends FleetWorld {
   @Override
   void build(Pod pod, Paddock paddock) {
     CacheBuilder<Object, Object> builder = paddock.cache("c", RawValues.INSTANCE);
-    builder.coolDown(Duration.ofMillis(has(0) && has(1) ? 200 : 0));
-    if (has(2)) {
-      builder.leaseTime(Duration.ofMillis(100)).renewal(has(3));
+    builder.coolDown(Duration.ofMillis(optionBit(0) && optionBit(1) ? 200 : 0));
+    if (optionBit(2)) {
+      builder.leaseTime(Duration.ofMillis(100)).renewal(optionBit(3));
     }
-    if (has(4) && has(5)) {
+    if (optionBit(4) && optionBit(5)) {
       builder.maxLoadTime(Duration.ofMillis(300));
     }
-    if (has(6) && has(7)) {
+    if (optionBit(6) && optionBit(7)) {
       builder.maxWait(Duration.ofMillis(100)).otherwise(Otherwise.loadDegraded());
     }
-    if (has(8) && has(9)) {
+    if (optionBit(8) && optionBit(9)) {
       builder.loadLimit("source", 2);
     }
-    if (has(10)) {
-      builder.maxQueuedInvalidations(has(11) ? 1 : 2);
+    if (optionBit(10)) {
+      builder.maxQueuedInvalidations(optionBit(11) ? 1 : 2);
     }
-    if (has(12) || has(13)) {
+    if (optionBit(12) || optionBit(13)) {
       builder.adaptiveWaiting(true);
     }
-    if (has(14) && has(15)) {
-      builder.earlyRefreshAt(refreshPart());
-    } else if (has(14) && has(16)) {
+    if (optionBit(14) && optionBit(15)) {
+      builder.earlyRefreshAt(refreshFraction());
+    } else if (optionBit(14) && optionBit(16)) {
       builder.earlyRefresh(10);
     }
     apps.put(pod.client, new ClaimApp(this, pod, RawValues.build(builder, confirmLoads())));
   }
 
   private ConfirmLoads confirmLoads() {
-    return has(17) ? ConfirmLoads.AUTO : has(18) ? ConfirmLoads.ALWAYS : ConfirmLoads.NEVER;
+    return optionBit(17)
+        ? ConfirmLoads.AUTO
+        : optionBit(18) ? ConfirmLoads.ALWAYS : ConfirmLoads.NEVER;
   }
 
   /** Returns the fraction of the TTL that makes a value due for refresh within 50 ms. */
-  private double refreshPart() {
+  private double refreshFraction() {
     return Math.min(0.5, 50.0 / (double) ttl.toMillis());
   }
 
   /** Returns the longest remaining TTL at which a refresh may be granted, with a margin. */
   long longestWindowMillis() {
-    return (long) ((double) ttl.toMillis() * (1 - (has(15) ? refreshPart() : 0.5) / 2));
+    return (long) ((double) ttl.toMillis() * (1 - (optionBit(15) ? refreshFraction() : 0.5) / 2));
   }
 
   /** Returns a random bit that is the same for all processes, so that their options match. */
-  private boolean has(int coin) {
-    return ((optionSeed >> coin) & 1) == 1;
+  private boolean optionBit(int index) {
+    return ((optionSeed >> index) & 1) == 1;
   }
 
   private ClaimApp app(Pod pod) {
@@ -140,7 +142,7 @@ final class ClaimWorld extends FleetWorld {
   void perform(Pod pod, Step step) {
     ClaimApp app = app(pod);
     String key = KEYS.get((int) step.amount() % keys);
-    KeyRange pattern = step.amount() % 3 == 0 ? SOME : ALL;
+    KeyRange pattern = step.amount() % 3 == 0 ? SOME_KEYS : ALL;
     switch (step.kind()) {
       case PUT -> app.put(key);
       case INVALIDATE -> app.evict(new KeyRange(key, false));
@@ -157,7 +159,7 @@ final class ClaimWorld extends FleetWorld {
   void noteIdleProcesses() {
     for (ClaimApp app : apps.values()) {
       if (app.writes.isIdle()) {
-        history.idle(app.pod);
+        history.recordIdle(app.pod);
       }
     }
   }
@@ -182,15 +184,15 @@ final class ClaimWorld extends FleetWorld {
   }
 
   @Override
-  void forgot(int server, boolean rolledBack) {
+  void onDataLost(int server, boolean rolledBack) {
     if (rolledBack) {
-      history.rolledBack();
+      history.onRollback();
     }
   }
 
   @Override
   boolean mayArriveTwice(RedisRequest request) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     return !name.startsWith("APP_") && (!name.startsWith("ADOPTED_") || name.endsWith("FILL"));
   }
 
@@ -227,8 +229,8 @@ final class ClaimWorld extends FleetWorld {
       if (app == null || request.keys().isEmpty()) {
         return;
       }
-      String name = Texts.name(request);
-      String key = Texts.text(request.keys().get(0));
+      String name = RedisText.name(request);
+      String key = RedisText.text(request.keys().get(0));
       String before = text(stateBefore);
       String after = text(state(request));
       if (error == null) {
@@ -236,20 +238,20 @@ final class ClaimWorld extends FleetWorld {
         hedges.computeIfAbsent(key, any -> new HedgeRules(ClaimWorld.this)).after(request, reply);
       }
       if (!before.isEmpty() && after.isEmpty()) {
-        history.deleted(key);
+        history.recordDelete(key);
       }
       if (error != null) {
         if (name.equals("ADOPTED_DELETE")) {
           refused.add(request.client());
         } else if (name.equals("APP_DEL") && key.startsWith("pdk:")) {
           // An eviction succeeds despite a rejected revocation, and a scan stops at the first.
-          KEYS.forEach(each -> history.refused(app.pod, each));
+          KEYS.forEach(each -> history.recordRejection(app.pod, each));
         }
       } else if (name.equals("APP_SET")) {
         history.checkSet(before, after, isInBackground(request));
       } else if (name.equals("ADOPTED_FILL")) {
-        String value = Texts.arg(request, 1);
-        history.offered(value, after.equals(value), app.cache.configuration().maxLoadTime());
+        String value = RedisText.arg(request, 1);
+        history.recordFill(value, after.equals(value), app.cache.configuration().maxLoadTime());
         if (!before.isEmpty() && !before.equals(after)) {
           history.checkFill(before, after);
         }
@@ -261,7 +263,7 @@ final class ClaimWorld extends FleetWorld {
     }
 
     private static boolean isInBackground(RedisRequest request) {
-      return Texts.arg(request, 0).equals(AppConnection.BACKGROUND);
+      return RedisText.arg(request, 0).equals(AppConnection.BACKGROUND);
     }
   }
 }

@@ -18,7 +18,7 @@ final class DoubtChecks {
   private static final String KEY = "c::doubt";
 
   /** Allows for bad luck, because a round's last transaction may roll back and evict the key. */
-  private static final int MOST_ROUNDS = 12;
+  private static final int MAX_ROUNDS = 12;
 
   private final TrafficWorld world;
   private final SplittableRandom random;
@@ -34,9 +34,9 @@ final class DoubtChecks {
   void run() {
     world.arrive(0, arrival());
     world.awaitAnswers();
-    world.saves.delete(KEY);
-    for (int round = 0; round < MOST_ROUNDS; round++) {
-      long start = world.clockwork.now();
+    world.writer.delete(KEY);
+    for (int round = 0; round < MAX_ROUNDS; round++) {
+      long start = world.scheduler.now();
       stream();
       if (world.history.of(KEY).calls().stream().allMatch(call -> isDoneBy(call, start))) {
         world.awaitAnswers();

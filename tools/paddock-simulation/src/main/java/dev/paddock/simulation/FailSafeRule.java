@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Checks that a stale value that was not invalidated is served however late a load fails (I33). */
 final class FailSafeRule {
   private static final Duration TIME_TO_LIVE = Duration.ofMillis(10);
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private FailSafeRule() {}
 
@@ -35,13 +35,13 @@ final class FailSafeRule {
       String key,
       CallOptions<String, String> options) {
     // Wait until the hold-off of the last invalidation has passed.
-    world.within(PATIENCE, () -> false);
+    world.runUntil(TIMEOUT, () -> false);
     CallOptions<String, String> brief = options.timeToLive(TIME_TO_LIVE);
     String stale = values.put(version, cache.configuration(), brief);
-    world.within(PATIENCE, cache.putAsync(key, stale, brief)::isDone);
-    world.within(TIME_TO_LIVE.multipliedBy(2), () -> false);
+    world.runUntil(TIMEOUT, cache.putAsync(key, stale, brief)::isDone);
+    world.runUntil(TIME_TO_LIVE.multipliedBy(2), () -> false);
     // Fetch the tag timestamps first, as a busy cache would, so that they age during the load.
-    world.within(PATIENCE, cache.lookupAsync(key)::isDone);
+    world.runUntil(TIMEOUT, cache.lookupAsync(key)::isDone);
 
     CompletableFuture<@Nullable String> load = new CompletableFuture<>();
     AsyncLoader<String, String> loader = (loadedKey, context) -> load;
@@ -49,9 +49,9 @@ final class FailSafeRule {
         cache
             .getAsync(key, loader, options.allowStale())
             .handle((value, error) -> String.valueOf(error == null ? value : error));
-    world.within(cache.configuration().failSafeFor().dividedBy(2), () -> false);
+    world.runUntil(cache.configuration().failSafeFor().dividedBy(2), () -> false);
     load.completeExceptionally(new IllegalStateException("source failed"));
-    world.within(PATIENCE, answer::isDone);
+    world.runUntil(TIMEOUT, answer::isDone);
 
     String got = answer.getNow("no answer");
     if (!got.equals(stale)) {

@@ -35,7 +35,7 @@ final class FencedRegister {
   private final List<Linearizability.Operation<Register>> history = new ArrayList<>();
   private @Nullable StoreKey fence;
   private long fenceBefore;
-  private int values;
+  private int writeCount;
 
   FencedRegister(World world, InMemoryRedis server) {
     this.world = world;
@@ -44,8 +44,8 @@ final class FencedRegister {
 
   /** Writes a new value with the lease's token, whether or not the lease is still valid. */
   void write(LeaseProcess process, Lease lease) {
-    String value = "w" + ++values;
-    long began = world.clockwork.now();
+    String value = "w" + ++writeCount;
+    long began = world.scheduler.now();
     long token = lease.fencingToken();
     String id = lease.uniqueId();
     world.trace.add(process.name, process.machine, () -> "writes " + value + " under " + token);
@@ -56,7 +56,9 @@ final class FencedRegister {
             began,
             Long.MAX_VALUE,
             (state, open) -> accepts(state, token, id) ? new Register(token, id, value) : state));
-    send(process.registerWire(), FencedWrite.set(REGISTER, value.getBytes(UTF_8), null, lease))
+    send(
+            process.registerConnection(),
+            FencedWrite.set(REGISTER, value.getBytes(UTF_8), null, lease))
         .whenComplete(
             (outcome, error) -> {
               world.trace.add(
@@ -77,7 +79,7 @@ final class FencedRegister {
                           + token
                           + (accepted ? ", accepted" : ", rejected"),
                       began,
-                      world.clockwork.now(),
+                      world.scheduler.now(),
                       (state, open) ->
                           accepts(state, token, id) != accepted
                               ? null
@@ -90,7 +92,7 @@ final class FencedRegister {
   }
 
   /** Sends a fenced write as an application does: with EVALSHA, falling back to EVAL. */
-  private static CompletionStage<FenceOutcome> send(Wire to, FencedWrite write) {
+  private static CompletionStage<FenceOutcome> send(ProcessConnection to, FencedWrite write) {
     CompletableFuture<FenceOutcome> result = new CompletableFuture<>();
     to.evalsha(write.sha1(), write.keys(), write.args())
         .whenComplete(
@@ -115,9 +117,9 @@ final class FencedRegister {
   }
 
   void read(LeaseProcess process) {
-    long began = world.clockwork.now();
+    long began = world.scheduler.now();
     process
-        .registerWire()
+        .registerConnection()
         .get(REGISTER)
         .whenComplete(
             (bytes, error) -> {
@@ -127,7 +129,7 @@ final class FencedRegister {
                     new Linearizability.Operation<>(
                         process.name + " reads " + seen,
                         began,
-                        world.clockwork.now(),
+                        world.scheduler.now(),
                         (state, open) -> state.value().equals(seen) ? state : null));
               }
             });
@@ -135,7 +137,7 @@ final class FencedRegister {
 
   /** Checks after each request that the highest accepted token has not decreased. */
   void checkFence(RedisRequest request) {
-    if (!Texts.name(request).equals("FENCED_WRITE")) {
+    if (!RedisText.name(request).equals("FENCED_WRITE")) {
       return;
     }
     if (fence == null) {

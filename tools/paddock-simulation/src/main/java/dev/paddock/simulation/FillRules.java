@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class FillRules {
   /** The offset of the ten-digit sequence number in a lease record. */
-  private static final int SEQ_AT = 50;
+  private static final int SEQ_OFFSET = 50;
 
   private static final int SEQ_END = 60;
-  private static final int HOLD_OFF_AT = 95;
-  private static final int AWAITED_AT = 112;
+  private static final int HOLD_OFF_OFFSET = 95;
+  private static final int AWAITED_OFFSET = 112;
   private static final int RECORD_LENGTH = 146;
-  private static final String NOBODY = "--------------------------------";
+  private static final String NO_OWNER = "--------------------------------";
   private static final long TTL_MAX_MILLIS = 3_000_000;
 
   private final World world;
@@ -60,7 +60,7 @@ final class FillRules {
   private long freshSinceNanos = Long.MAX_VALUE;
   private @Nullable KeyState valueBefore;
   private @Nullable KeyState recordBefore;
-  private int granted;
+  private int grantCount;
 
   FillRules(World world, InMemoryRedis server, StoreKey value, StoreKey record, boolean adopted) {
     this.adopted = adopted;
@@ -75,8 +75,8 @@ final class FillRules {
     return record;
   }
 
-  int granted() {
-    return granted;
+  int grantCount() {
+    return grantCount;
   }
 
   /** Returns since when the value has been continuously fresh, or Long.MAX_VALUE if it is not. */
@@ -87,18 +87,18 @@ final class FillRules {
   /** Returns whether the stored value will stay fresh for the given time. */
   boolean isFreshFor(long millis) {
     Header header = header(server.state(value));
-    return header != null && server.clockMillis() + millis < header.soft;
+    return header != null && server.clockMillis() + millis < header.freshUntil;
   }
 
   /** Clears an expired hold-off before a clock jump, because Redis has already dropped it. */
-  void clockSteps() {
+  void beforeClockJump() {
     if (server.clockMillis() >= holdOffUntil) {
       holdOffUntil = 0;
     }
   }
 
   /** Resets the expected state after the server has lost data. */
-  void forgot() {
+  void onDataLost() {
     holder = null;
     restoredHolder = null;
     degradedOwner = null;
@@ -110,9 +110,11 @@ final class FillRules {
     freshSinceNanos = Long.MAX_VALUE;
   }
 
-  /** Like {@link #forgot}, but earlier grants may be valid again, since their records are back. */
-  void rolledBack() {
-    forgot();
+  /**
+   * Like {@link #onDataLost}, but earlier grants may be valid again, since their records are back.
+   */
+  void onRollback() {
+    onDataLost();
     Map<String, Long> again = new HashMap<>();
     grants.keySet().forEach(grant -> again.put(grant, -1L));
     grants.clear();
@@ -125,7 +127,7 @@ final class FillRules {
   }
 
   /** The fields of a stored value's header that the checks need. */
-  record Header(long soft, String epoch, long seq) {
+  record Header(long freshUntil, String epoch, long seq) {
     static @Nullable Header of(@Nullable KeyState state) {
       String text = state == null ? null : state.string();
       if (text == null || text.length() < 99 || !text.startsWith("PDK1 ")) {
@@ -164,7 +166,7 @@ final class FillRules {
 
   private static String owner(@Nullable KeyState state) {
     String text = state == null ? null : state.string();
-    return text == null || text.length() < 32 ? NOBODY : text.substring(0, 32);
+    return text == null || text.length() < 32 ? NO_OWNER : text.substring(0, 32);
   }
 
   private static String text(@Nullable KeyState state) {
@@ -172,9 +174,9 @@ final class FillRules {
   }
 
   void after(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     long now = server.clockMillis();
-    List<String> words = error == null ? Texts.words(reply) : List.of("ERROR");
+    List<String> words = error == null ? RedisText.words(reply) : List.of("ERROR");
     KeyState recordAfter = server.state(record);
     if (recordAfter != null
         && (recordAfter.ttlMillis() < 0 || recordAfter.ttlMillis() > TTL_MAX_MILLIS)) {
@@ -186,12 +188,12 @@ final class FillRules {
       hedges.after(request, reply);
     }
     switch (name) {
-      case "GET_OR_ACQUIRE" -> acquired(request, words, now, recordAfter);
-      case "FILL" -> filled(request, words, recordAfter);
-      case "ADOPTED_FILL" -> adoptedFilled(request, words, recordAfter);
-      case "EXTEND" -> extended(request, words, now, recordAfter);
-      case "RELEASE" -> released(request, words, now, recordAfter);
-      case "INVALIDATE" -> invalidated(request, words, now);
+      case "GET_OR_ACQUIRE" -> checkAcquire(request, words, now, recordAfter);
+      case "FILL" -> checkFill(request, words, recordAfter);
+      case "ADOPTED_FILL" -> checkAdoptedFill(request, words, recordAfter);
+      case "EXTEND" -> checkExtend(request, words, now, recordAfter);
+      case "RELEASE" -> checkRelease(request, words, now, recordAfter);
+      case "INVALIDATE" -> onInvalidate(request, words, now);
       case "PUT" -> put(words);
       default -> {}
     }
@@ -201,16 +203,16 @@ final class FillRules {
 
   private void noteFreshness(long now) {
     Header header = header(server.state(value));
-    if (header == null || now >= header.soft) {
+    if (header == null || now >= header.freshUntil) {
       freshSinceNanos = Long.MAX_VALUE;
     } else if (freshSinceNanos == Long.MAX_VALUE) {
-      freshSinceNanos = world.clockwork.now();
+      freshSinceNanos = world.scheduler.now();
     }
   }
 
-  private void acquired(
+  private void checkAcquire(
       RedisRequest request, List<String> words, long now, @Nullable KeyState recordAfter) {
-    String owner = Texts.arg(request, 0).substring(0, 32);
+    String owner = RedisText.arg(request, 0).substring(0, 32);
     String status = words.get(0);
     boolean granting = status.equals("GRANTED") || status.equals("STALE_GRANTED");
     if (isHeld(now) && !owner.equals(holder) && !(granting && HedgeRules.isTakeover(request))) {
@@ -218,9 +220,9 @@ final class FillRules {
         world.violate(
             Invariant.I10,
             "a load was granted to "
-                + shown(owner)
+                + shortId(owner)
                 + " while "
-                + shown(holder)
+                + shortId(holder)
                 + " held the lease for another "
                 + (deadlineMillis - now)
                 + " ms");
@@ -228,17 +230,17 @@ final class FillRules {
       if (!owner(recordAfter).equals(holder)) {
         world.violate(
             Invariant.I5,
-            "GET_OR_ACQUIRE of " + shown(owner) + " took the lease of " + shown(holder));
+            "GET_OR_ACQUIRE of " + shortId(owner) + " took the lease of " + shortId(holder));
       }
     }
     if (status.equals("DEGRADED")) {
       if (degradedOwner != null && !degradedOwner.equals(owner)) {
         world.violate(
             Invariant.I10,
-            "a second degraded load was granted beside one lease, to " + shown(owner));
+            "a second degraded load was granted beside one lease, to " + shortId(owner));
       }
       if (degradedOwner == null) {
-        granted++;
+        grantCount++;
       }
       degradedOwner = owner;
       grants.put(owner + " " + words.get(3), generation);
@@ -259,17 +261,18 @@ final class FillRules {
       }
       return;
     }
-    String mode = Texts.arg(request, 4);
+    String mode = RedisText.arg(request, 4);
     Header header = header(valueBefore);
-    if (mode.equals("NORMAL") && header != null && now < header.soft) {
+    if (mode.equals("NORMAL") && header != null && now < header.freshUntil) {
       world.violate(
-          Invariant.I10, "a load was granted to " + shown(owner) + " beside a value that is fresh");
+          Invariant.I10,
+          "a load was granted to " + shortId(owner) + " beside a value that is fresh");
     }
     if (now < coolDownUntil && coolDownUntil - now <= coolDownLength) {
       world.violate(
           Invariant.I10,
           "a load was granted to "
-              + shown(owner)
+              + shortId(owner)
               + " in a cool-down of another "
               + (coolDownUntil - now)
               + " ms");
@@ -278,7 +281,7 @@ final class FillRules {
       world.violate(
           Invariant.I9,
           "a load that may be stored was granted to "
-              + shown(owner)
+              + shortId(owner)
               + " in a hold-off of another "
               + (holdOffUntil - now)
               + " ms");
@@ -288,23 +291,23 @@ final class FillRules {
       generation++;
     }
     lastEpoch = words.get(3);
-    granted++;
+    grantCount++;
     holder = owner;
     restoredHolder = null;
     degradedOwner = null;
     coolDownUntil = 0;
-    lengthMillis = Long.parseLong(Texts.arg(request, 1));
+    lengthMillis = Long.parseLong(RedisText.arg(request, 1));
     deadlineMillis = now + lengthMillis;
     grants.put(owner + " " + words.get(3), generation);
     valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
   }
 
-  private void adoptedFilled(
+  private void checkAdoptedFill(
       RedisRequest request, List<String> words, @Nullable KeyState recordAfter) {
-    String grant = Texts.arg(request, 0);
-    String bytes = Texts.arg(request, 1);
+    String grant = RedisText.arg(request, 0);
+    String bytes = RedisText.arg(request, 1);
     adoptedHeaders.put(
-        bytes, new Header(0, grant.substring(33, 49), Long.parseLong(grant.substring(SEQ_AT))));
+        bytes, new Header(0, grant.substring(33, 49), Long.parseLong(grant.substring(SEQ_OFFSET))));
     String before = text(valueBefore);
     String after = text(server.state(value));
     if (!after.equals(before) && !after.equals(bytes)) {
@@ -315,34 +318,34 @@ final class FillRules {
         world.violate(Invariant.I9, "ADOPTED_FILL replaced " + before + ", written in mid-load");
       }
       if (words.get(0).equals("INVALIDATED") && recordBefore != null && recordAfter == null) {
-        ended();
+        endEpoch();
         return;
       }
     }
-    filled(request, words, recordAfter);
+    checkFill(request, words, recordAfter);
   }
 
-  private void filled(RedisRequest request, List<String> words, @Nullable KeyState recordAfter) {
-    String owner = Texts.arg(request, 0).substring(0, 32);
+  private void checkFill(RedisRequest request, List<String> words, @Nullable KeyState recordAfter) {
+    String owner = RedisText.arg(request, 0).substring(0, 32);
     KeyState valueAfter = server.state(value);
     if (!isSeqRaised(recordAfter)) {
       checkUntouched("FILL", owner, recordAfter);
     }
-    Long grantedIn = grants.get(Texts.arg(request, 0).substring(0, 49));
+    Long grantedIn = grants.get(RedisText.arg(request, 0).substring(0, 49));
     if (words.get(0).equals("INVALIDATED")
         && grantedIn != null
         && grantedIn == generation
         && recordBefore != null) {
       world.violate(
           Invariant.I10,
-          "FILL of " + shown(owner) + " was refused although nothing newer had happened");
+          "FILL of " + shortId(owner) + " was refused although nothing newer had happened");
     }
     if (!text(valueAfter).equals(text(valueBefore))) {
       if (grantedIn == null || (grantedIn != generation && grantedIn >= 0)) {
         world.violate(
             Invariant.I9,
             "FILL of "
-                + shown(owner)
+                + shortId(owner)
                 + " stored a value ("
                 + words.get(0)
                 + ") although something newer had happened since its grant");
@@ -376,22 +379,23 @@ final class FillRules {
     String after = text(recordAfter);
     return before.length() > SEQ_END
         && before.length() == after.length()
-        && before.substring(0, SEQ_AT).equals(after.substring(0, SEQ_AT))
+        && before.substring(0, SEQ_OFFSET).equals(after.substring(0, SEQ_OFFSET))
         && before.substring(SEQ_END).equals(after.substring(SEQ_END))
-        && before.substring(SEQ_AT, SEQ_END).compareTo(after.substring(SEQ_AT, SEQ_END)) < 0;
+        && before.substring(SEQ_OFFSET, SEQ_END).compareTo(after.substring(SEQ_OFFSET, SEQ_END))
+            < 0;
   }
 
-  private void extended(
+  private void checkExtend(
       RedisRequest request, List<String> words, long now, @Nullable KeyState recordAfter) {
-    String owner = Texts.arg(request, 0);
+    String owner = RedisText.arg(request, 0);
     checkUntouched("EXTEND", owner, recordAfter);
     if (!words.get(0).equals("EXTENDED")) {
       return;
     }
     if (recordBefore == null) {
-      world.violate(Invariant.I5, "EXTEND of " + shown(owner) + " recreated a deleted lease");
+      world.violate(Invariant.I5, "EXTEND of " + shortId(owner) + " recreated a deleted lease");
     }
-    long length = Long.parseLong(Texts.arg(request, 2));
+    long length = Long.parseLong(RedisText.arg(request, 2));
     // An extension restarts a lease that a clock jump ended, and never shortens a live one.
     if (owner.equals(holder) && (!isHeld(now) || now + length > deadlineMillis)) {
       lengthMillis = length;
@@ -399,50 +403,50 @@ final class FillRules {
     }
   }
 
-  private void released(
+  private void checkRelease(
       RedisRequest request, List<String> words, long now, @Nullable KeyState recordAfter) {
-    String owner = Texts.arg(request, 0);
+    String owner = RedisText.arg(request, 0);
     checkUntouched("RELEASE", owner, recordAfter);
     if (!words.get(0).equals("RELEASED")) {
       return;
     }
     if (owner.equals(holder)) {
       holder = null;
-      coolDownLength = Long.parseLong(Texts.arg(request, 1));
+      coolDownLength = Long.parseLong(RedisText.arg(request, 1));
       coolDownUntil = now + coolDownLength;
     }
     String before = text(recordBefore);
     boolean needed =
-        Long.parseLong(before.substring(SEQ_AT, SEQ_END)) != 1
-            || before.charAt(AWAITED_AT) == '1'
-            || Long.parseLong(before.substring(HOLD_OFF_AT, AWAITED_AT - 1)) != 0
-            || Long.parseLong(Texts.arg(request, 1)) != 0
-            || (request.args().size() > 4 && Texts.arg(request, 4).equals("1"));
+        Long.parseLong(before.substring(SEQ_OFFSET, SEQ_END)) != 1
+            || before.charAt(AWAITED_OFFSET) == '1'
+            || Long.parseLong(before.substring(HOLD_OFF_OFFSET, AWAITED_OFFSET - 1)) != 0
+            || Long.parseLong(RedisText.arg(request, 1)) != 0
+            || (request.args().size() > 4 && RedisText.arg(request, 4).equals("1"));
     if (needed == (recordAfter == null)) {
       world.violate(
           needed ? Invariant.I10 : Invariant.I7,
           "RELEASE of "
-              + shown(owner)
+              + shortId(owner)
               + (needed ? " deleted a record that is needed" : " left a record that nobody needs"));
     }
     if (recordAfter == null) {
-      ended();
+      endEpoch();
     }
   }
 
   /** Checks that one owner's command did not change another owner's lease (I5). */
   private void checkUntouched(String name, String owner, @Nullable KeyState recordAfter) {
     String before = owner(recordBefore);
-    if (!before.equals(NOBODY)
+    if (!before.equals(NO_OWNER)
         && !before.equals(owner)
         && !lease(recordBefore).equals(lease(recordAfter))) {
       world.violate(
           Invariant.I5,
           name
               + " of "
-              + shown(owner)
+              + shortId(owner)
               + " changed the lease of "
-              + shown(before)
+              + shortId(before)
               + (recordAfter == null ? ", which is gone" : ""));
     }
   }
@@ -453,10 +457,10 @@ final class FillRules {
     return text.substring(0, Math.min(text.length(), RECORD_LENGTH));
   }
 
-  private void invalidated(RedisRequest request, List<String> words, long now) {
+  private void onInvalidate(RedisRequest request, List<String> words, long now) {
     if (words.get(0).equals("DONE")) {
-      long length = Long.parseLong(Texts.arg(request, 1));
-      ended();
+      long length = Long.parseLong(RedisText.arg(request, 1));
+      endEpoch();
       if (length > 0) {
         holdOffUntil = Math.max(holdOffUntil, now + length);
       }
@@ -465,18 +469,18 @@ final class FillRules {
 
   private void put(List<String> words) {
     if (words.get(0).equals("STORED")) {
-      ended();
+      endEpoch();
     }
   }
 
-  private void ended() {
+  private void endEpoch() {
     holder = null;
     degradedOwner = null;
     coolDownUntil = 0;
     generation++;
   }
 
-  private static String shown(@Nullable String owner) {
+  private static String shortId(@Nullable String owner) {
     return owner == null ? "nobody" : owner.substring(0, 6);
   }
 }

@@ -51,13 +51,13 @@ final class FleetPlans {
   private FleetPlans() {}
 
   /** Generates a plan. Half of the plans contain only the faults that are specific to the world. */
-  static Plan draw(Worlds kind, SplittableRandom random) {
+  static Plan generate(Worlds kind, SplittableRandom random) {
     if (kind == Worlds.CLAIMS) {
-      return drawClaims(random);
+      return generateClaims(random);
     }
     Kind[] faults = random.nextBoolean() ? CachePlans.TAG_FAULTS : new Kind[0];
     Plan plan =
-        Plan.draw(
+        Plan.generate(
             random,
             kind == Worlds.OUTBOX || kind == Worlds.CHANGES ? TRANSACTIONS : READS_AND_WRITES,
             faults,
@@ -85,7 +85,7 @@ final class FleetPlans {
   }
 
   /** Generates a {@code claims} plan without reordering. In a third of them, Redis is healthy. */
-  private static Plan drawClaims(SplittableRandom random) {
+  private static Plan generateClaims(SplittableRandom random) {
     int severity = random.nextInt(3);
     Kind[] faults =
         severity < 2
@@ -93,7 +93,7 @@ final class FleetPlans {
             : Stream.of(CachePlans.TAG_FAULTS)
                 .filter(fault -> fault != Kind.REORDER)
                 .toArray(Kind[]::new);
-    Plan plan = Plan.draw(random, CLAIMS, faults, FleetWorld.PROCESSES, 1);
+    Plan plan = Plan.generate(random, CLAIMS, faults, FleetWorld.PROCESSES, 1);
     if (severity > 0) {
       plan = add(plan, random, random.nextInt(1, 5), OUTAGES);
       plan = add(plan, random, random.nextInt(2), Kind.CLOSE);
@@ -124,12 +124,12 @@ final class FleetPlans {
     long length = plan.steps().get(plan.steps().size() - 1).atMicros();
     for (int i = 0; i < count; i++) {
       Kind kind = kinds[random.nextInt(kinds.length)];
-      int who = Plan.isOfServer(kind) ? 0 : random.nextInt(FleetWorld.PROCESSES);
+      int target = Plan.affectsServer(kind) ? 0 : random.nextInt(FleetWorld.PROCESSES);
       plan =
           plan.with(
               random.nextLong(length + 400_000),
               kind,
-              who,
+              target,
               random.nextInt(1_000),
               random.nextLong(length / 2));
     }

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** The base class for worlds in which several processes share many keys on one Redis. */
 abstract class FleetWorld extends World {
   static final int PROCESSES = 3;
-  private static final List<String> EVICTED = List.of("pdk:tag:", "pdk:", "");
+  private static final List<String> EVICTED_PREFIXES = List.of("pdk:tag:", "pdk:", "");
 
-  final Draws draws;
+  final RandomChoices choices;
   final CacheSettings settings;
   final Codec<String> codec;
 
@@ -31,18 +31,28 @@ abstract class FleetWorld extends World {
   final List<Pod> pods = new ArrayList<>();
 
   private final List<Pod> closed = new ArrayList<>();
-  private boolean calm;
+  private boolean faultFree;
 
   /** The plan and options that are generated from the seed before the run starts. */
-  record Setup(long seed, Plan plan, SplittableRandom random, Draws draws, CacheSettings settings) {
-    static Setup draw(Worlds kind, long seed, UnaryOperator<Plan> cut) {
+  record Setup(
+      long seed,
+      Plan plan,
+      SplittableRandom random,
+      RandomChoices choices,
+      CacheSettings settings) {
+    static Setup generate(Worlds kind, long seed, UnaryOperator<Plan> planFilter) {
       SplittableRandom random = new SplittableRandom(seed);
-      Draws draws = new Draws(kind, random.split());
+      RandomChoices choices = new RandomChoices(kind, random.split());
       CacheSettings settings =
           new CacheSettings(
-              draws, kind == Worlds.CLAIMS || (kind != Worlds.EVICTION && random.nextInt(6) == 0));
+              choices,
+              kind == Worlds.CLAIMS || (kind != Worlds.EVICTION && random.nextInt(6) == 0));
       return new Setup(
-          seed, cut.apply(FleetPlans.draw(kind, random.split())), random, draws, settings);
+          seed,
+          planFilter.apply(FleetPlans.generate(kind, random.split())),
+          random,
+          choices,
+          settings);
     }
   }
 
@@ -52,15 +62,15 @@ abstract class FleetWorld extends World {
 
   FleetWorld(Setup setup, int processes, boolean traced) {
     super(setup.seed, setup.plan, processes, 1, setup.random, traced);
-    draws = setup.draws;
+    choices = setup.choices;
     settings = setup.settings;
-    codec = new Values(this, draws, settings).codec(0);
+    codec = new Values(this, choices, settings).codec(0);
     server()
         .setObserver(
             new Watcher(0) {
               @Override
               public void before(RedisRequest request) {
-                executing(request);
+                beforeCommand(request);
               }
 
               @Override
@@ -69,7 +79,7 @@ abstract class FleetWorld extends World {
                   @Nullable Object reply,
                   @Nullable RedisReplyException error) {
                 if (error == null) {
-                  executed(request, reply);
+                  afterCommand(request, reply);
                 }
               }
             });
@@ -83,9 +93,9 @@ abstract class FleetWorld extends World {
   /** Runs once the faults have ended and all calls are answered. */
   abstract void checkRecovery(long healedNanos);
 
-  void executing(RedisRequest request) {}
+  void beforeCommand(RedisRequest request) {}
 
-  void executed(RedisRequest request, @Nullable Object reply) {}
+  void afterCommand(RedisRequest request, @Nullable Object reply) {}
 
   static Duration lag(Pod pod, boolean byTag) {
     return CacheSettings.lag(pod.cache().configuration(), byTag);
@@ -96,21 +106,21 @@ abstract class FleetWorld extends World {
   }
 
   /** Decides at random whether to inject a fault now, at the plan's rate for it. */
-  boolean strikes(Kind fault) {
-    boolean strikes = !calm && random.nextDouble() < plan.rate(fault);
-    if (strikes) {
-      injected.merge(fault, 1L, Long::sum);
+  boolean shouldInject(Kind fault) {
+    boolean inject = !faultFree && random.nextDouble() < plan.rate(fault);
+    if (inject) {
+      faultCounts.merge(fault, 1L, Long::sum);
     }
-    return strikes;
+    return inject;
   }
 
   void pause(Duration time) {
-    within(time, () -> false);
+    runUntil(time, () -> false);
   }
 
   /** Runs until every call is answered. */
   void awaitAnswers() {
-    if (!within(Duration.ofMinutes(2), () -> isIdle(pods) && isIdle(closed))) {
+    if (!runUntil(Duration.ofMinutes(2), () -> isIdle(pods) && isIdle(closed))) {
       violate(Invariant.I13, "a process did not start, or a call was never answered");
     }
   }
@@ -121,7 +131,7 @@ abstract class FleetWorld extends World {
 
   @Override
   String inputs() {
-    return super.inputs() + draws.inputs();
+    return super.inputs() + choices.inputs();
   }
 
   @Override
@@ -130,13 +140,13 @@ abstract class FleetWorld extends World {
       pods.add(new Pod(this, slot));
       pods.get(slot).open();
     }
-    within(Duration.ofSeconds(8), () -> isIdle(pods));
-    trace.add("world", () -> (settings.adopted ? "adopted; " : "") + "options " + draws.used());
+    runUntil(Duration.ofSeconds(8), () -> isIdle(pods));
+    trace.add("world", () -> (settings.adopted ? "adopted; " : "") + "options " + choices.used());
   }
 
   @Override
-  final void operate(Step step) {
-    Pod pod = pods.get(step.who());
+  final void runOperation(Step step) {
+    Pod pod = pods.get(step.target());
     if (!pod.isOpen() || pod.machine.isFrozen()) {
       return;
     }
@@ -161,33 +171,34 @@ abstract class FleetWorld extends World {
 
   private void replace(int slot) {
     pods.set(slot, new Pod(this, slot));
-    clockwork.after(Duration.ofMillis(50).toNanos(), pods.get(slot)::open);
+    scheduler.after(Duration.ofMillis(50).toNanos(), pods.get(slot)::open);
   }
 
   /** Evicts every tag marker, some of Paddock's own keys, or some of all keys. */
   @Override
-  void suffer(Step step) {
+  void injectFault(Step step) {
     if (step.kind() != Kind.EVICTION || server().isReadOnly()) {
       return;
     }
     List<StoreKey> keys = new ArrayList<>(server().snapshot().keySet());
     keys.sort(Comparator.comparing(StoreKey::toString));
-    int choice = (int) step.amount() % EVICTED.size();
+    int choice = (int) step.amount() % EVICTED_PREFIXES.size();
     for (StoreKey key : keys) {
-      if (key.toString().startsWith(EVICTED.get(choice)) && (choice == 0 || random.nextBoolean())) {
+      if (key.toString().startsWith(EVICTED_PREFIXES.get(choice))
+          && (choice == 0 || random.nextBoolean())) {
         server().command("DEL", key.bytes());
         trace.add("server0", () -> "evicts " + key);
       }
     }
-    forgot(0, false);
+    onDataLost(0, false);
   }
 
   @Override
-  final void settle() {
-    calm = true;
-    long healedNanos = clockwork.now();
+  final void runFinalChecks() {
+    faultFree = true;
+    long healedNanos = scheduler.now();
     awaitAnswers();
-    if (isOver()) {
+    if (hasViolation()) {
       return;
     }
     pods.forEach(pod -> pod.caches.forEach(cache -> cache.setEnabled(true)));
@@ -202,7 +213,7 @@ abstract class FleetWorld extends World {
 
   @Override
   boolean isRepeatable(RedisRequest request) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     return !name.equals("PUT") && !name.startsWith("EVAL");
   }
 
@@ -212,5 +223,5 @@ abstract class FleetWorld extends World {
   }
 
   @Override
-  void clockSteps(int server) {}
+  void beforeClockJump(int server) {}
 }

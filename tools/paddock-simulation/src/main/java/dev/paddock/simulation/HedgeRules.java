@@ -16,80 +16,81 @@ import org.jspecify.annotations.Nullable;
  */
 final class HedgeRules {
   private final World world;
-  private final IntPredicate mayOvertake;
+  private final IntPredicate mayTakeOverEarly;
   private String owner = "";
   private String epoch = "";
   private String seq = "";
   private long grantedNanos;
   private long endsNanos;
-  private long note;
+  private long loadMetadata;
 
   HedgeRules(World world) {
     this(world, process -> false);
   }
 
-  HedgeRules(World world, IntPredicate mayOvertake) {
+  HedgeRules(World world, IntPredicate mayTakeOverEarly) {
     this.world = world;
-    this.mayOvertake = mayOvertake;
+    this.mayTakeOverEarly = mayTakeOverEarly;
   }
 
   /** Returns a request's load metadata, followed by the lease to take over, if any; or "". */
-  private static String bid(RedisRequest request, int index) {
-    String bid = request.args().size() > index ? Texts.arg(request, index) : "";
-    return bid.startsWith("N") ? bid.substring(1) : "";
+  private static String hedgeArg(RedisRequest request, int index) {
+    String hedgeArg = request.args().size() > index ? RedisText.arg(request, index) : "";
+    return hedgeArg.startsWith("N") ? hedgeArg.substring(1) : "";
   }
 
   static boolean isTakeover(RedisRequest request) {
-    return bid(request, 9).length() > 16;
+    return hedgeArg(request, 9).length() > 16;
   }
 
   void after(RedisRequest request, @Nullable Object reply) {
-    String name = Texts.name(request);
-    if (name.equals("GET_OR_ACQUIRE") && Texts.words(reply).get(0).endsWith("GRANTED")) {
-      granted(request, Texts.words(reply));
-    } else if (name.equals("RELEASE") && Texts.arg(request, 0).equals(owner)) {
+    String name = RedisText.name(request);
+    if (name.equals("GET_OR_ACQUIRE") && RedisText.words(reply).get(0).endsWith("GRANTED")) {
+      checkGrant(request, RedisText.words(reply));
+    } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
       endsNanos = 0;
-    } else if (name.equals("ADOPTED_FILL") && Texts.arg(request, 0).startsWith(owner)) {
+    } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
       // A signal frees the lease, but may keep its epoch.
       endsNanos = 0;
-    } else if (name.equals("EXTEND") && !bid(request, 4).isEmpty()) {
+    } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
       // The load's metadata changed, and waiters may have seen either version.
-      note = 0;
+      loadMetadata = 0;
     }
   }
 
-  private long patienceMillis(boolean waiterHoldsConnection) {
-    long usual = note / 1000;
-    if (note == 0) {
+  private long hedgeDelayMillis(boolean waiterHoldsConnection) {
+    long usual = loadMetadata / 1000;
+    if (loadMetadata == 0) {
       return 0;
     }
-    if (waiterHoldsConnection && note % 10 == 2) {
+    if (waiterHoldsConnection && loadMetadata % 10 == 2) {
       return usual == 0 ? 950 : usual;
     }
     // Subtract 5% for clock drift.
     return (usual == 0 ? 5_000 : Math.max(1_000, 3 * usual)) * 95 / 100;
   }
 
-  private void granted(RedisRequest request, List<String> reply) {
-    long now = world.clockwork.now();
-    String bid = bid(request, 9);
+  private void checkGrant(RedisRequest request, List<String> reply) {
+    long now = world.scheduler.now();
+    String hedgeArg = hedgeArg(request, 9);
     boolean steady = !world.plan.has(Kind.SERVER_STEP) && !world.plan.has(Kind.ROLLED_BACK);
     if (steady && isTakeover(request) && reply.get(3).equals(epoch) && now < endsNanos) {
       long ranMillis = (now - grantedNanos) / 1_000_000L;
-      long dueMillis = patienceMillis(bid.charAt(15) == '3') << (note % 1000 / 10);
-      if (!bid.endsWith(epoch + seq)) {
-        world.violate(Invariant.I23, "a request for " + bid + " took over " + epoch + " " + seq);
-      } else if (ranMillis < dueMillis && !mayOvertake.test(World.slot(request.client()))) {
+      long dueMillis = hedgeDelayMillis(hedgeArg.charAt(15) == '3') << (loadMetadata % 1000 / 10);
+      if (!hedgeArg.endsWith(epoch + seq)) {
+        world.violate(
+            Invariant.I23, "a request for " + hedgeArg + " took over " + epoch + " " + seq);
+      } else if (ranMillis < dueMillis && !mayTakeOverEarly.test(World.slot(request.client()))) {
         world.violate(
             Invariant.I23, "a load was hedged after " + ranMillis + " of " + dueMillis + " ms");
       }
     }
-    owner = Texts.arg(request, 0).substring(0, 32);
+    owner = RedisText.arg(request, 0).substring(0, 32);
     epoch = reply.get(3);
     seq = reply.get(4);
     grantedNanos = now;
     // Subtract 5% for clock drift.
-    endsNanos = now + Long.parseLong(Texts.arg(request, 1)) * 950_000L;
-    note = bid.isEmpty() ? 0 : Long.parseLong(bid, 0, 16, 10);
+    endsNanos = now + Long.parseLong(RedisText.arg(request, 1)) * 950_000L;
+    loadMetadata = hedgeArg.isEmpty() ? 0 : Long.parseLong(hedgeArg, 0, 16, 10);
   }
 }

@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.ConfirmLoads;
 import dev.paddock.redis.AdoptedForm;
+import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
-import dev.paddock.simulation.Transaction.Script;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.KeyState;
 import java.time.Duration;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class HerdChecks {
   private static final String KEY = "c::herd";
   private static final int HERDS = 6;
-  private static final long FEW_SECONDS_MILLIS = 5_000;
+  private static final long SHORT_RECEIPT_MILLIS = 5_000;
 
   /** The most loads before confirming stops: three loads, their confirmations, and a last load. */
   private static final int LOADS_UNTIL_CAP = 7;
@@ -62,23 +62,24 @@ final class HerdChecks {
 
   void run() {
     herdAfter(Cause.COLD_START);
-    for (int i = 1; i < HERDS && !world.isOver(); i++) {
+    for (int i = 1; i < HERDS && !world.hasViolation(); i++) {
       herdAfter(Cause.values()[random.nextInt(1, Cause.values().length)]);
     }
-    checkCap();
+    checkConfirmationLimit();
   }
 
   private void herdAfter(Cause cause) {
     switch (cause) {
       case COLD_START -> {}
       case EXPIRY -> world.pause(Duration.ofMillis(requireNonNull(value()).ttlMillis() + 1));
-      case QUIET_HOUR -> world.pause(Duration.ofNanos(Notices.DOUBT_NANOS + TrafficHistory.SECOND));
+      case QUIET_HOUR ->
+          world.pause(Duration.ofNanos(DoubtTracker.DOUBT_NANOS + TrafficHistory.SECOND));
       case EVICTION -> world.write(KEY, null);
-      case PLAIN_DELETE -> world.saves.delete(KEY);
+      case PLAIN_DELETE -> world.writer.delete(KEY);
     }
     // Sometimes use one caller, so that the next herd finds an unconfirmed value.
     int callers = random.nextInt(3) == 0 ? 1 : random.nextInt(2, 12);
-    long start = world.clockwork.now();
+    long start = world.scheduler.now();
     boolean confirms =
         (setting == ConfirmLoads.AUTO && cause == Cause.PLAIN_DELETE) || mayBeInDoubt(start);
     for (int i = 0; i < callers; i++) {
@@ -100,13 +101,13 @@ final class HerdChecks {
 
   private boolean mayBeInDoubt(long time) {
     return IntStream.range(0, world.shape.processes)
-        .anyMatch(process -> world.receipts(KEY).notices.mayBeInDoubt(process, time, time));
+        .anyMatch(process -> world.receipts(KEY).doubts.mayBeInDoubt(process, time, time));
   }
 
   /** Generates a transaction that changes nothing, and commits before its load is overdue. */
-  private Script transaction() {
+  private Behavior transaction() {
     long rest = random.nextLong(5 * TrafficHistory.SLACK);
-    return new Script(Change.NONE, true, world.shape.defersPuts, 0, rest, true);
+    return new Behavior(Change.NONE, true, world.shape.defersPuts, 0, rest, true);
   }
 
   private void checkReceipt() {
@@ -114,7 +115,7 @@ final class HerdChecks {
     long longest =
         switch (setting) {
           case AUTO -> requireNonNull(value()).ttlMillis() - 1;
-          case ALWAYS -> FEW_SECONDS_MILLIS;
+          case ALWAYS -> SHORT_RECEIPT_MILLIS;
           case NEVER -> -1;
         };
     if (receipt != null && (receipt.ttlMillis() < 0 || receipt.ttlMillis() > longest)) {
@@ -123,10 +124,10 @@ final class HerdChecks {
   }
 
   /** Checks that a method that deletes its own key stops loading although callers keep coming. */
-  private void checkCap() {
-    world.saves.letMethodDelete(KEY);
-    world.saves.delete(KEY);
-    long start = world.clockwork.now();
+  private void checkConfirmationLimit() {
+    world.writer.letMethodDelete(KEY);
+    world.writer.delete(KEY);
+    long start = world.scheduler.now();
     long due = (LOADS_UNTIL_CAP + 1) * (loadNanos + TrafficHistory.SLACK);
     for (long at = 0; at < 2 * due; at += loadNanos / 3) {
       call(at);

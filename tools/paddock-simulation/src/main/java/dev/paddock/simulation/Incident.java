@@ -56,7 +56,7 @@ record Incident(
   /** Calls at random times within a span, for keys that no other stream has. */
   record Calls(int fromMillis, int spanMillis, int count, int keys, Timeouts timeouts) {}
 
-  static Incident draw(SplittableRandom random, TrafficLimit limit) {
+  static Incident generate(SplittableRandom random, TrafficLimit limit) {
     int processes = pick(random, List.of(1, 2, 2, 3, 4, 10));
     int load = pick(random, List.of(100, 300));
     int timeout = pick(random, List.of(500, 1_000, 2_000));

@@ -28,7 +28,7 @@ final class InvalidationWorld extends FleetWorld {
   private final List<Queued> queued = new ArrayList<>();
 
   /** A write that its process still has to replay. */
-  private record Queued(Pod pod, SourceRow row, Truth.Begun begun, long version) {}
+  private record Queued(Pod pod, SourceRow row, VersionOracle.WriteStart begun, long version) {}
 
   InvalidationWorld(Setup setup, boolean traced, Invariant invariant) {
     super(setup, traced);
@@ -36,7 +36,7 @@ final class InvalidationWorld extends FleetWorld {
     source = new Source(this, invariant);
     if (random.nextBoolean()) {
       // Drop notifications, because they could mask the loss of data in Redis.
-      network.dropHints();
+      network.dropNotifications();
     }
   }
 
@@ -68,7 +68,7 @@ final class InvalidationWorld extends FleetWorld {
   private CompletableFuture<@Nullable Void> put(Pod pod, SourceRow row) {
     Cache<String, String> cache = pod.cache();
     int failedBefore = pod.failedPuts;
-    Truth.Begun put = row.truth.beginPut();
+    VersionOracle.WriteStart put = row.oracle.beginPut();
     CallOptions<String, String> options =
         settings.tagged ? cache.options().tags(row.tags.toArray(String[]::new)) : cache.options();
     // A failed put may still arrive, until its deadline, even if its call returned as queued.
@@ -76,11 +76,11 @@ final class InvalidationWorld extends FleetWorld {
         .putAsync(row.key, row.value(), options)
         .whenComplete(
             (nothing, error) ->
-                clockwork.after(
+                scheduler.after(
                     error == null && pod.failedPuts == failedBefore
                         ? 0
                         : Duration.ofSeconds(4).toNanos(),
-                    () -> row.truth.forgetPut(put)));
+                    () -> row.oracle.forgetPut(put)));
   }
 
   /** Changes the rows in the source, and then invalidates or updates the cache. */
@@ -91,14 +91,14 @@ final class InvalidationWorld extends FleetWorld {
     boolean lenient = pod.cache().configuration().returnWhenQueued();
     CompletableFuture<@Nullable Void> done = pod.call(change.toString(), send.get());
     for (SourceRow row : change.rows()) {
-      Truth.Begun begun = row.truth.begin();
+      VersionOracle.WriteStart begun = row.oracle.begin();
       done.whenComplete(
           (nothing, error) -> {
-            long version = row.truth.certain(begun);
+            long version = row.oracle.guaranteedFloor(begun);
             row.raiseOwnFloor(pod, begun, version);
             if (error == null && !(lenient && pod.queued > queuedBefore)) {
-              clockwork.after(
-                  lag(pod, change.byTag()).toNanos(), () -> row.truth.raise(begun, version));
+              scheduler.after(
+                  lag(pod, change.byTag()).toNanos(), () -> row.oracle.raiseFloor(begun, version));
             } else if (error == null || !pod.dropped) {
               queued.add(new Queued(pod, row, begun, version));
             }
@@ -110,7 +110,7 @@ final class InvalidationWorld extends FleetWorld {
   }
 
   @Override
-  void forgot(int server, boolean rolledBack) {
+  void onDataLost(int server, boolean rolledBack) {
     if (rolledBack) {
       source.rows.forEach(SourceRow::redisRolledBack);
     }
@@ -121,11 +121,11 @@ final class InvalidationWorld extends FleetWorld {
     pause(RECOVERY.plus(lag(pods.get(0), settings.tagged)));
     for (Queued write : queued) {
       if (pods.contains(write.pod)) {
-        write.row.truth.raise(write.begun, write.version);
+        write.row.oracle.raiseFloor(write.begun, write.version);
       }
     }
     source.readAll(pods);
-    if (invariant == Invariant.I16 && !isOver()) {
+    if (invariant == Invariant.I16 && !hasViolation()) {
       new MarkerLifetimes(this).check();
     }
   }

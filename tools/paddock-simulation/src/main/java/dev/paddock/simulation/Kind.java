@@ -104,7 +104,7 @@ enum Kind {
   }
 
   /** Returns the name that appears in traces and reports. */
-  String shown() {
+  String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

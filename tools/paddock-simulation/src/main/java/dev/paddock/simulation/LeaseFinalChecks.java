@@ -42,11 +42,11 @@ final class LeaseFinalChecks {
   }
 
   void run() {
-    if (!world.within(
+    if (!world.runUntil(
         Duration.ofSeconds(90),
         () -> allOpen() && history.allAnswered() && (!servers.redlock || servers.allVote()))) {
       history.checkAllAnswered();
-      if (!world.isOver()) {
+      if (!world.hasViolation()) {
         world.violate(
             Invariant.I6,
             "after recovery: all open " + allOpen() + ", all answered " + history.allAnswered());
@@ -54,19 +54,19 @@ final class LeaseFinalChecks {
       return;
     }
     checkAcquirable();
-    if (!world.isOver()) {
+    if (!world.hasViolation()) {
       checkHoldEndsOnTime();
     }
-    if (!world.isOver()) {
+    if (!world.hasViolation()) {
       checkOneWinner();
     }
-    if (!world.isOver() && servers.redlock) {
+    if (!world.hasViolation() && servers.redlock) {
       checkOneWinnerWithoutOneServer();
     }
-    if (!world.isOver()) {
-      checkAtRest();
+    if (!world.hasViolation()) {
+      checkNoLeaks();
     }
-    if (!world.isOver()) {
+    if (!world.hasViolation()) {
       register.checkLinearizable();
       history.checkLinearizable();
     }
@@ -78,9 +78,9 @@ final class LeaseFinalChecks {
 
   private void checkAcquirable() {
     for (LeaseProcess process : processes) {
-      CompletableFuture<Lease> granted = operations.acquirePatiently(process);
+      CompletableFuture<Lease> granted = operations.acquireWithLongWait(process);
       granted.thenAccept(lease -> operations.release(process, lease, Duration.ZERO));
-      if (!world.within(Duration.ofSeconds(30), granted::isDone)) {
+      if (!world.runUntil(Duration.ofSeconds(30), granted::isDone)) {
         world.violate(Invariant.I6, process.name + " gets no lease after recovery");
         return;
       }
@@ -90,20 +90,20 @@ final class LeaseFinalChecks {
   /** Checks that a waiter gets the lock when a minimum hold ends, without having to poll (I21). */
   private void checkHoldEndsOnTime() {
     // Let delayed and duplicated messages arrive first.
-    world.within(Duration.ofSeconds(5), () -> false);
+    world.runUntil(Duration.ofSeconds(5), () -> false);
     LeaseProcess holder = processes.get(0);
     LeaseProcess waiter = processes.get(world.random.nextInt(processes.size()));
-    CompletableFuture<Lease> first = operations.acquirePatiently(holder);
-    if (!world.within(Duration.ofSeconds(30), first::isDone)) {
+    CompletableFuture<Lease> first = operations.acquireWithLongWait(holder);
+    if (!world.runUntil(Duration.ofSeconds(30), first::isDone)) {
       world.violate(Invariant.I6, holder.name + " gets no lease after recovery");
       return;
     }
-    CompletableFuture<Lease> next = operations.acquirePatiently(waiter);
+    CompletableFuture<Lease> next = operations.acquireWithLongWait(waiter);
     next.thenAccept(lease -> operations.release(waiter, lease, Duration.ZERO));
-    world.within(Duration.ofMillis(20), () -> false);
+    world.runUntil(Duration.ofMillis(20), () -> false);
     Duration hold = Duration.ofMillis((long) Math.pow(200, world.random.nextDouble()));
     operations.release(holder, first.join(), hold);
-    if (!world.within(hold.plusMillis(300), next::isDone)) {
+    if (!world.runUntil(hold.plusMillis(300), next::isDone)) {
       world.violate(
           Invariant.I21,
           waiter.name + " still waits 300 ms after a hold of " + hold.toMillis() + " ms");
@@ -116,12 +116,12 @@ final class LeaseFinalChecks {
    */
   private void checkOneWinner() {
     // A server whose clock was set back can keep an old lease for longer.
-    if (!world.within(Duration.ofSeconds(5), servers::isFree)) {
+    if (!world.runUntil(Duration.ofSeconds(5), servers::isFree)) {
       return;
     }
     List<CompletableFuture<Optional<Lease>>> calls =
         processes.stream().map(operations::acquireWithoutWaiting).toList();
-    world.within(Duration.ofSeconds(30), () -> calls.stream().allMatch(Future::isDone));
+    world.runUntil(Duration.ofSeconds(30), () -> calls.stream().allMatch(Future::isDone));
     int winners = 0;
     for (int i = 0; i < calls.size(); i++) {
       Optional<Lease> lease =
@@ -137,7 +137,7 @@ final class LeaseFinalChecks {
   }
 
   private void checkOneWinnerWithoutOneServer() {
-    world.within(Duration.ofSeconds(5), servers::isFree);
+    world.runUntil(Duration.ofSeconds(5), servers::isFree);
     world.network.withoutServer(
         world.random.nextInt(servers.nodes), world.random.nextBoolean(), this::checkOneWinner);
   }
@@ -146,14 +146,14 @@ final class LeaseFinalChecks {
     return processes.stream().noneMatch(LeaseProcess::hasScheduledActions) && !history.isHeld();
   }
 
-  private void checkAtRest() {
+  private void checkNoLeaks() {
     // Wait for the last scheduled writes, and for unreleased leases to expire.
-    world.within(Duration.ofSeconds(3), this::isIdle);
+    world.runUntil(Duration.ofSeconds(3), this::isIdle);
     // Close the locks first, because an open Redlock store keeps timers to monitor its servers.
     for (LeaseProcess process : processes) {
-      process.opened().close();
+      process.lock().close();
     }
-    world.within(Duration.ofMinutes(20), () -> false);
+    world.runUntil(Duration.ofMinutes(20), () -> false);
     Map<String, Integer> left = new HashMap<>();
     for (LeaseProcess process : processes) {
       if (process.machine.pendingTimers() > 0) {
@@ -163,7 +163,7 @@ final class LeaseFinalChecks {
     if (!left.isEmpty()) {
       world.violate(Invariant.I12, "timers left: " + left);
     }
-    servers.checkAtRest();
+    servers.checkNoLeaks();
     history.checkLossesReported();
   }
 }

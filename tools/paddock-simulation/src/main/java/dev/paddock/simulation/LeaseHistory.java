@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.LeaseServers.LONGEST;
+import static dev.paddock.simulation.LeaseServers.MAX_LEASE_TIME;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseOptions;
@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
 final class LeaseHistory {
   private final World world;
   private final LeaseServers servers;
-  private final List<Held> held = new ArrayList<>();
-  private final List<Held> alive = new ArrayList<>();
+  private final List<GrantedLease> held = new ArrayList<>();
+  private final List<GrantedLease> alive = new ArrayList<>();
   private final List<Attempt> attempts = new ArrayList<>();
   private final Set<Long> tokens = new HashSet<>();
-  private final Map<LeaseProcess, Long> greatestTokens = new HashMap<>();
+  private final Map<LeaseProcess, Long> highestTokens = new HashMap<>();
   private final List<Linearizability.Operation<String>> grantHistory = new ArrayList<>();
-  private long greatestReturned;
-  private long brokenNanos = -1;
-  private long forgotNanos = -1;
+  private long highestToken;
+  private long lastExemptionNanos = -1;
+  private long lastDataLossNanos = -1;
 
   LeaseHistory(World world, LeaseServers servers) {
     this.world = world;
@@ -50,7 +50,7 @@ final class LeaseHistory {
   }
 
   void onExtended(long token) {
-    for (Held mine : held) {
+    for (GrantedLease mine : held) {
       if (mine.lease.fencingToken() == token) {
         mine.noteExtension();
       }
@@ -60,10 +60,11 @@ final class LeaseHistory {
   /** Records the start of a release, and returns the callback for its result. */
   BiConsumer<@Nullable LeaseOutcome, @Nullable Throwable> beginRelease(
       Lease lease, Duration delay) {
-    Held mine = held.stream().filter(each -> each.lease.equals(lease)).findFirst().orElseThrow();
+    GrantedLease mine =
+        held.stream().filter(each -> each.lease.equals(lease)).findFirst().orElseThrow();
     mine.released = true;
-    mine.releasedNanos = world.clockwork.now();
-    mine.holdEndNanos = Math.max(mine.holdEndNanos, world.clockwork.now() + withoutDrift(delay));
+    mine.releasedNanos = world.scheduler.now();
+    mine.holdEndNanos = Math.max(mine.holdEndNanos, world.scheduler.now() + withoutDrift(delay));
     servers.allowReleaseDelay(lease.uniqueId(), delay);
     return (outcome, error) -> {
       mine.holdConfirmed = outcome == LeaseOutcome.RELEASED;
@@ -78,17 +79,17 @@ final class LeaseHistory {
 
   /** Records that a server has lost data, which only Redlock tolerates. */
   void onDataLost() {
-    forgotNanos = world.clockwork.now();
+    lastDataLossNanos = world.scheduler.now();
     if (!servers.redlock) {
-      breakPromises();
+      exemptCurrentLeases();
     }
   }
 
   /** Exempts the current leases from the checks, after a fault that the guarantees don't cover. */
-  void breakPromises() {
-    held.forEach(mine -> mine.promised = false);
+  void exemptCurrentLeases() {
+    held.forEach(mine -> mine.guaranteed = false);
     // This also exempts grants whose replies are still on their way.
-    brokenNanos = world.clockwork.now();
+    lastExemptionNanos = world.scheduler.now();
   }
 
   int grants() {
@@ -97,7 +98,7 @@ final class LeaseHistory {
 
   boolean allAnswered() {
     for (Attempt attempt : attempts) {
-      if (attempt.answers == 0 && !attempt.process.machine.isDead()) {
+      if (attempt.answerCount == 0 && !attempt.process.machine.isDead()) {
         return false;
       }
     }
@@ -111,7 +112,7 @@ final class LeaseHistory {
 
   void checkAllAnswered() {
     for (Attempt attempt : attempts) {
-      if (attempt.answers == 0 && !attempt.process.machine.isDead()) {
+      if (attempt.answerCount == 0 && !attempt.process.machine.isDead()) {
         world.violate(
             Invariant.I13, "an acquire of " + attempt.process.name + " was never answered");
       }
@@ -120,9 +121,9 @@ final class LeaseHistory {
 
   /** Checks that a majority of the servers backs each lease that its holder considers valid. */
   void checkValidity() {
-    alive.removeIf(mine -> !mine.promised || !mine.isAlive() || mine.process.machine.isDead());
-    for (Held mine : alive) {
-      mine.validNanos = world.clockwork.now();
+    alive.removeIf(mine -> !mine.guaranteed || !mine.isAlive() || mine.process.machine.isDead());
+    for (GrantedLease mine : alive) {
+      mine.lastValidNanos = world.scheduler.now();
       int votes = servers.votesFor(mine.lease.uniqueId());
       if (votes <= servers.nodes / 2) {
         world.violate(
@@ -143,7 +144,7 @@ final class LeaseHistory {
 
   /** Checks that each lease was either released or reported as lost. */
   void checkLossesReported() {
-    for (Held mine : held) {
+    for (GrantedLease mine : held) {
       if (!mine.released && !mine.lossReported && !mine.process.machine.isDead()) {
         world.violate(
             Invariant.I8,
@@ -155,12 +156,12 @@ final class LeaseHistory {
   /** Checks mutual exclusion. A lease may end any time after it was last valid, unless exempt. */
   void checkLinearizable() {
     List<Linearizability.Operation<String>> history = new ArrayList<>(grantHistory);
-    for (Held mine : held) {
+    for (GrantedLease mine : held) {
       String id = mine.lease.uniqueId();
       history.add(
           new Linearizability.Operation<>(
               mine.process.name + " ends " + mine.lease.fencingToken(),
-              mine.promised ? mine.validNanos : 0,
+              mine.guaranteed ? mine.lastValidNanos : 0,
               Long.MAX_VALUE,
               (state, open) -> state.equals(id) ? "" : null));
     }
@@ -174,14 +175,15 @@ final class LeaseHistory {
     return hold.toNanos() * 99 / 100 - 2_000_000;
   }
 
-  private void checkHoldIsOver(Held earlier, Held next) {
-    long earlyNanos = earlier.holdEndNanos - world.clockwork.now();
+  private void checkHoldIsOver(GrantedLease earlier, GrantedLease next) {
+    long earlyNanos = earlier.holdEndNanos - world.scheduler.now();
     // A Redlock server that lost a minimum hold votes again after the maximum lease time.
     boolean forgotten =
-        forgotNanos >= 0 && world.clockwork.now() - earlier.releasedNanos > withoutDrift(LONGEST);
+        lastDataLossNanos >= 0
+            && world.scheduler.now() - earlier.releasedNanos > withoutDrift(MAX_LEASE_TIME);
     if (earlier.holdConfirmed
-        && earlier.promised
-        && next.promised
+        && earlier.guaranteed
+        && next.guaranteed
         && next.lease.isValid()
         && earlyNanos > 0
         && !(servers.redlock && forgotten)) {
@@ -196,17 +198,17 @@ final class LeaseHistory {
   }
 
   /** A lease that a process was given. */
-  private final class Held {
+  private final class GrantedLease {
     final LeaseProcess process;
     final Lease lease;
-    final long grantedFrozen;
+    final long frozenAtAcquire;
 
-    /** Whether the guarantees apply to this lease; see {@link LeaseHistory#breakPromises}. */
-    boolean promised = true;
+    /** Whether the guarantees apply to this lease; see {@link LeaseHistory#exemptCurrentLeases}. */
+    boolean guaranteed = true;
 
     boolean lossReported;
     boolean released;
-    long validNanos;
+    long lastValidNanos;
     long releasedNanos;
 
     /** The earliest time at which the minimum hold may end. */
@@ -215,12 +217,12 @@ final class LeaseHistory {
     boolean holdConfirmed;
     private long validUntilClock;
 
-    Held(LeaseProcess process, Lease lease, long beganFrozen) {
+    GrantedLease(LeaseProcess process, Lease lease, long frozenAtStart) {
       this.process = process;
       this.lease = lease;
-      this.grantedFrozen = beganFrozen;
+      this.frozenAtAcquire = frozenAtStart;
       // The lease may already have expired if the process was frozen before it got the reply.
-      this.validNanos = lease.isValid() ? world.clockwork.now() : 0;
+      this.lastValidNanos = lease.isValid() ? world.scheduler.now() : 0;
       this.validUntilClock = endOfValidity();
     }
 
@@ -244,9 +246,9 @@ final class LeaseHistory {
       lossReported = true;
       world.trace.add(
           process.name, process.machine, () -> "is told that " + lease.fencingToken() + " is lost");
-      boolean wasFrozen = process.machine.frozenNanos() > grantedFrozen;
+      boolean wasFrozen = process.machine.frozenNanos() > frozenAtAcquire;
       long late = process.machine.nanoTime() - validUntilClock;
-      if (promised && !wasFrozen && !released && late > 0) {
+      if (guaranteed && !wasFrozen && !released && late > 0) {
         world.violate(
             Invariant.I8,
             process.name + " was told of the loss of " + lease.fencingToken() + " too late");
@@ -258,21 +260,21 @@ final class LeaseHistory {
   final class Attempt {
     private final LeaseProcess process;
     private final Duration waitTime;
-    private final long beganNanos = world.clockwork.now();
-    private final long beganClock;
-    private final long beganFrozen;
-    private final long before = greatestReturned;
-    private final long ownBefore;
+    private final long beganNanos = world.scheduler.now();
+    private final long localStartNanos;
+    private final long frozenAtStart;
+    private final long highestAtStart = highestToken;
+    private final long ownHighestAtStart;
     private final Duration hold;
-    private int answers;
+    private int answerCount;
 
     private Attempt(LeaseProcess process, LeaseOptions options) {
       this.process = process;
       this.waitTime = options.waitTime();
       this.hold = options.holdAtLeast();
-      this.ownBefore = greatestTokens.getOrDefault(process, 0L);
-      this.beganClock = process.machine.nanoTime();
-      this.beganFrozen = process.machine.frozenNanos();
+      this.ownHighestAtStart = highestTokens.getOrDefault(process, 0L);
+      this.localStartNanos = process.machine.nanoTime();
+      this.frozenAtStart = process.machine.frozenNanos();
     }
 
     @SuppressWarnings("NullableOptional") // A failed stage has a null result.
@@ -289,11 +291,13 @@ final class LeaseHistory {
                               + " of "
                               + lease.get().uniqueId().substring(0, 6)
                           : "held by another"));
-      if (++answers > 1) {
+      if (++answerCount > 1) {
         world.violate(Invariant.I13, "an acquire of " + process.name + " was answered twice");
       }
       long took =
-          process.machine.nanoTime() - beganClock - (process.machine.frozenNanos() - beganFrozen);
+          process.machine.nanoTime()
+              - localStartNanos
+              - (process.machine.frozenNanos() - frozenAtStart);
       long cap =
           waitTime.plus(process.commandTimeout.multipliedBy(servers.redlock ? 6 : 3)).toNanos();
       if (took > cap) {
@@ -312,13 +316,13 @@ final class LeaseHistory {
     }
 
     private void onGrant(Lease lease) {
-      Held mine = new Held(process, lease, beganFrozen);
-      mine.promised = beganNanos > brokenNanos;
+      GrantedLease mine = new GrantedLease(process, lease, frozenAtStart);
+      mine.guaranteed = beganNanos > lastExemptionNanos;
       mine.holdEndNanos = beganNanos + withoutDrift(hold);
-      for (Held other : held) {
+      for (GrantedLease other : held) {
         checkHoldIsOver(other, mine);
-        if (other.promised
-            && mine.promised
+        if (other.guaranteed
+            && mine.guaranteed
             && other.isAlive()
             && lease.isValid()
             && !other.process.machine.isDead()) {
@@ -339,14 +343,16 @@ final class LeaseHistory {
       if (certain && !tokens.add(token)) {
         world.violate(Invariant.I2, "token " + token + " was granted twice");
       }
-      if (certain && token <= before) {
-        world.violate(Invariant.I3, "token " + token + " after " + before + " had been returned");
+      if (certain && token <= highestAtStart) {
+        world.violate(
+            Invariant.I3, "token " + token + " after " + highestAtStart + " had been returned");
       }
-      if (token <= ownBefore) {
-        world.violate(Invariant.I3, process.name + " got token " + token + " after " + ownBefore);
+      if (token <= ownHighestAtStart) {
+        world.violate(
+            Invariant.I3, process.name + " got token " + token + " after " + ownHighestAtStart);
       }
-      greatestTokens.merge(process, token, Math::max);
-      greatestReturned = Math.max(greatestReturned, token);
+      highestTokens.merge(process, token, Math::max);
+      highestToken = Math.max(highestToken, token);
       held.add(mine);
       alive.add(mine);
       lease.onLost(mine::onLost);
@@ -354,7 +360,7 @@ final class LeaseHistory {
           new Linearizability.Operation<>(
               process.name + " gets " + token,
               beganNanos,
-              world.clockwork.now(),
+              world.scheduler.now(),
               (state, open) -> state.isEmpty() ? lease.uniqueId() : null));
     }
   }

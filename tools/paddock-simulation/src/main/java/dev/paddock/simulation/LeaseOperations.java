@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.LeaseServers.LONGEST;
+import static dev.paddock.simulation.LeaseServers.MAX_LEASE_TIME;
 import static dev.paddock.simulation.LeaseServers.NAME;
 
 import dev.paddock.Lease;
@@ -37,7 +37,7 @@ final class LeaseOperations {
       register.read(process);
       return;
     }
-    boolean orderly = step.kind() == Kind.RUN;
+    boolean wellBehaved = step.kind() == Kind.RUN;
     LeaseOptions options = options(step);
     world.trace.add(
         process.name,
@@ -51,7 +51,7 @@ final class LeaseOperations {
                 + options.holdAtLeast().toMillis()
                 + (options.holdTimeMax() == null ? "" : ", renewed"));
     acquire(process, options)
-        .thenAccept(lease -> lease.ifPresent(held -> use(process, held, orderly)));
+        .thenAccept(lease -> lease.ifPresent(held -> use(process, held, wellBehaved)));
   }
 
   private LeaseOptions options(Step step) {
@@ -69,14 +69,14 @@ final class LeaseOperations {
   }
 
   /** Schedules work under a lease. A badly behaved holder may write long after the lease ends. */
-  private void use(LeaseProcess process, Lease lease, boolean orderly) {
+  private void use(LeaseProcess process, Lease lease, boolean wellBehaved) {
     int writes = world.random.nextInt(3);
     for (int i = 0; i < writes; i++) {
-      long delay = Duration.ofMillis(world.random.nextInt(1, orderly ? 60 : 2_500)).toNanos();
+      long delay = Duration.ofMillis(world.random.nextInt(1, wellBehaved ? 60 : 2_500)).toNanos();
       process.schedule(delay, () -> register.write(process, lease));
     }
-    if (orderly || world.random.nextInt(4) > 0) {
-      long delay = Duration.ofMillis(world.random.nextInt(1, orderly ? 100 : 1_500)).toNanos();
+    if (wellBehaved || world.random.nextInt(4) > 0) {
+      long delay = Duration.ofMillis(world.random.nextInt(1, wellBehaved ? 100 : 1_500)).toNanos();
       // Some holds are shorter than a round trip, and some longer than the longest lease.
       long holdMillis =
           world.random.nextInt(8) == 0 ? (long) Math.pow(3_000, world.random.nextDouble()) : 0;
@@ -100,9 +100,11 @@ final class LeaseOperations {
   }
 
   /** Acquires with a long wait. The future completes only if the lease is granted. */
-  CompletableFuture<Lease> acquirePatiently(LeaseProcess process) {
+  CompletableFuture<Lease> acquireWithLongWait(LeaseProcess process) {
     LeaseOptions options =
-        LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).waitTime(LONGEST.multipliedBy(3));
+        LeaseOptions.defaults()
+            .leaseTime(Duration.ofSeconds(1))
+            .waitTime(MAX_LEASE_TIME.multipliedBy(3));
     CompletableFuture<Lease> granted = new CompletableFuture<>();
     acquire(process, options).thenAccept(lease -> lease.ifPresent(granted::complete));
     return granted;
@@ -110,11 +112,11 @@ final class LeaseOperations {
 
   /** Tries once. The lease is renewed, so that it outlasts the other processes' attempts. */
   CompletableFuture<Optional<Lease>> acquireWithoutWaiting(LeaseProcess process) {
-    return acquire(process, LeaseOptions.defaults().leaseTime(LONGEST).renewUntilReleased());
+    return acquire(process, LeaseOptions.defaults().leaseTime(MAX_LEASE_TIME).renewUntilReleased());
   }
 
   private CompletableFuture<Optional<Lease>> acquire(LeaseProcess process, LeaseOptions options) {
     Attempt attempt = history.begin(process, options);
-    return process.opened().tryAcquireAsync(NAME, options).whenComplete(attempt::onAnswer);
+    return process.lock().tryAcquireAsync(NAME, options).whenComplete(attempt::onAnswer);
   }
 }

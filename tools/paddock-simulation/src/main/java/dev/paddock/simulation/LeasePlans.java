@@ -40,8 +40,9 @@ final class LeasePlans {
   private LeasePlans() {}
 
   /** Generates a plan. One in four Redlock plans starts with a rolling outage. */
-  static Plan draw(long seed, SplittableRandom random, int processes, int nodes, boolean redlock) {
-    Plan plan = Plan.draw(random.split(), OPERATIONS, FAULTS, processes, nodes);
+  static Plan generate(
+      long seed, SplittableRandom random, int processes, int nodes, boolean redlock) {
+    Plan plan = Plan.generate(random.split(), OPERATIONS, FAULTS, processes, nodes);
     if (redlock && new SplittableRandom(~seed).nextInt(4) == 0) {
       plan = RollingOutage.before(plan, random.split(), processes, nodes);
     }

@@ -22,32 +22,32 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class LeaseProcess {
   /** The timeout for opening the store. */
-  static final Duration OPENING = Duration.ofSeconds(2);
+  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   final String name;
   final Machine machine;
   final Duration commandTimeout;
   private final World world;
   private final int slot;
-  private final Environment wires;
+  private final Environment networkEnv;
   private final LeaseServers servers;
   private final InMemoryRedis registerServer;
   private final LongConsumer onExtended;
   private final List<RedisTransport> connections = new ArrayList<>();
-  private @Nullable Wire registerWire;
+  private @Nullable ProcessConnection registerConnection;
   private @Nullable LeaseLock lock;
-  private int scheduled;
+  private int scheduledActions;
 
   LeaseProcess(
       World world,
       int slot,
-      Environment wires,
+      Environment networkEnv,
       LeaseServers servers,
       InMemoryRedis registerServer,
       LongConsumer onExtended) {
     this.world = world;
     this.slot = slot;
-    this.wires = wires;
+    this.networkEnv = networkEnv;
     this.servers = servers;
     this.registerServer = registerServer;
     this.onExtended = onExtended;
@@ -57,40 +57,40 @@ final class LeaseProcess {
     commandTimeout = Duration.ofMillis(world.plan.has(Kind.SLOW_LINK) ? 1_000 : 100);
   }
 
-  private Wire wire(InMemoryRedis server) {
-    RedisTransport connection = server.connect(world.connectionName(slot), wires);
+  private ProcessConnection connect(InMemoryRedis server) {
+    RedisTransport connection = server.connect(world.connectionName(slot), networkEnv);
     connections.add(connection);
-    return new Wire(machine, connection);
+    return new ProcessConnection(machine, connection);
   }
 
   boolean isOpen() {
     return lock != null;
   }
 
-  LeaseLock opened() {
+  LeaseLock lock() {
     return requireNonNull(lock);
   }
 
   /** Returns the connection to the fenced register. The process must be open. */
-  Wire registerWire() {
-    return requireNonNull(registerWire);
+  ProcessConnection registerConnection() {
+    return requireNonNull(registerConnection);
   }
 
   /** Opens the lock, and retries until that succeeds. */
   void open() {
-    StoreOptions options = new StoreOptions(OPENING, commandTimeout);
+    StoreOptions options = new StoreOptions(CONNECT_TIMEOUT, commandTimeout);
     servers
-        .openStore(this::wire, machine, options)
+        .openStore(this::connect, machine, options)
         .whenComplete(
             (store, error) -> {
               if (machine.isDead()) {
                 return;
               }
               if (store == null) {
-                world.clockwork.after(Duration.ofMillis(200).toNanos(), this::open);
+                world.scheduler.after(Duration.ofMillis(200).toNanos(), this::open);
                 return;
               }
-              registerWire = wire(registerServer);
+              registerConnection = connect(registerServer);
               lock =
                   LeaseLock.newBuilder()
                       .holder("simulation")
@@ -111,17 +111,17 @@ final class LeaseProcess {
 
   /** Schedules an action of the application. It never runs if the process dies first. */
   void schedule(long delayNanos, Runnable action) {
-    scheduled++;
+    scheduledActions++;
     machine.schedule(
         () -> {
-          scheduled--;
+          scheduledActions--;
           action.run();
         },
         delayNanos);
   }
 
   boolean hasScheduledActions() {
-    return scheduled > 0;
+    return scheduledActions > 0;
   }
 
   void kill() {

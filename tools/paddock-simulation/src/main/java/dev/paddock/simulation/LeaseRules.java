@@ -19,40 +19,40 @@ final class LeaseRules {
   private final InMemoryRedis server;
   private final StoreKey key;
   private final ToLongFunction<String> ttlMaxMillis;
-  private final boolean single;
+  private final boolean singleServer;
   private @Nullable KeyState before;
   private @Nullable String holder;
   private long deadlineMillis;
-  private long greatest;
-  private boolean stepped;
-  private boolean lost;
+  private long highestToken;
+  private boolean clockJumped;
+  private boolean dataLost;
 
   /**
    * Creates the checks for one lock key.
    *
    * @param ttlMaxMillis returns the longest TTL that an owner's lease may have
-   * @param single false for a Redlock server, whose tokens are only votes and are not checked
+   * @param singleServer false for a Redlock server, whose tokens are only votes and are not checked
    */
   LeaseRules(
       World world,
       InMemoryRedis server,
       StoreKey key,
       ToLongFunction<String> ttlMaxMillis,
-      boolean single) {
+      boolean singleServer) {
     this.world = world;
     this.server = server;
     this.key = key;
     this.ttlMaxMillis = ttlMaxMillis;
-    this.single = single;
+    this.singleServer = singleServer;
   }
 
-  void clockSteps() {
-    stepped = true;
+  void beforeClockJump() {
+    clockJumped = true;
     holder = null;
   }
 
-  void forgot() {
-    lost = true;
+  void onDataLost() {
+    dataLost = true;
     holder = null;
   }
 
@@ -77,7 +77,7 @@ final class LeaseRules {
   }
 
   void after(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     if (!name.startsWith("LEASE_") && !name.startsWith("REDLOCK_")) {
       return;
     }
@@ -85,30 +85,30 @@ final class LeaseRules {
     long now = server.clockMillis();
     if (after != null
         && (after.ttlMillis() < 0
-            || (after.ttlMillis() > ttlMaxMillis.applyAsLong(owner(after)) && !stepped))) {
+            || (after.ttlMillis() > ttlMaxMillis.applyAsLong(owner(after)) && !clockJumped))) {
       world.violate(
           Invariant.I7, name + " left the lease with a TTL of " + after.ttlMillis() + " ms");
     }
     if (request.args().isEmpty() || name.endsWith("INSPECT")) {
       return;
     }
-    String owner = Texts.arg(request, 0);
+    String owner = RedisText.arg(request, 0);
     if (owner.length() != 32) {
       return;
     }
-    String had = owner(before);
+    String previous = owner(before);
     if (name.equals("LEASE_ACQUIRE")
         && request.args().size() > 7
-        && !had.isEmpty()
-        && had.equals(Texts.arg(request, 7))
+        && !previous.isEmpty()
+        && previous.equals(RedisText.arg(request, 7))
         && owner(after).equals(owner)) {
       // A handover: the predecessor releases in the same step.
-      had = "";
+      previous = "";
       holder = null;
     }
-    if (!had.isEmpty()
-        && !had.equals(owner)
-        && (!owner(after).equals(had)
+    if (!previous.isEmpty()
+        && !previous.equals(owner)
+        && (!owner(after).equals(previous)
             || after == null
             || before == null
             || after.ttlMillis() != before.ttlMillis())) {
@@ -116,17 +116,17 @@ final class LeaseRules {
           Invariant.I5,
           name
               + " of "
-              + shown(owner)
+              + shortId(owner)
               + " changed the lease of "
-              + shown(had)
+              + shortId(previous)
               + (after == null ? ", which is gone" : ""));
     }
-    List<String> words = error == null ? Texts.words(reply) : List.of("ERROR");
+    List<String> words = error == null ? RedisText.words(reply) : List.of("ERROR");
     String status = words.get(0);
     if (name.endsWith("_EXTEND")) {
-      if (status.equals("EXTENDED") && !had.equals(owner)) {
+      if (status.equals("EXTENDED") && !previous.equals(owner)) {
         world.violate(
-            Invariant.I5, "an extension of " + shown(owner) + " recreated a deleted lease");
+            Invariant.I5, "an extension of " + shortId(owner) + " recreated a deleted lease");
       }
       if (status.equals("EXTENDED") && owner.equals(holder) && after != null) {
         deadlineMillis = now + after.ttlMillis();
@@ -144,16 +144,16 @@ final class LeaseRules {
         world.violate(
             Invariant.I1,
             "the lease was granted to "
-                + shown(owner)
+                + shortId(owner)
                 + " while "
-                + shown(holder)
+                + shortId(holder)
                 + " held it for another "
                 + (deadlineMillis - now)
                 + " ms");
       }
       String token = words.get(2);
       if (token.chars().allMatch(c -> c >= '0' && c <= '9')) {
-        checkToken(owner, had, Long.parseLong(token));
+        checkToken(owner, previous, Long.parseLong(token));
       } else {
         world.violate(Invariant.I3, "the server granted a token that is not a number: " + token);
       }
@@ -164,20 +164,20 @@ final class LeaseRules {
     }
   }
 
-  private void checkToken(String owner, String had, long token) {
-    if (!single || had.equals(owner)) {
+  private void checkToken(String owner, String previous, long token) {
+    if (!singleServer || previous.equals(owner)) {
       return;
     }
     // Tokens may go back if the server both lost its counter and had a clock jump.
-    if (token <= greatest && !(lost && stepped)) {
+    if (token <= highestToken && !(dataLost && clockJumped)) {
       world.violate(
-          token == greatest ? Invariant.I2 : Invariant.I3,
-          "the server granted token " + token + " after " + greatest);
+          token == highestToken ? Invariant.I2 : Invariant.I3,
+          "the server granted token " + token + " after " + highestToken);
     }
-    greatest = Math.max(greatest, token);
+    highestToken = Math.max(highestToken, token);
   }
 
-  private static String shown(String owner) {
+  private static String shortId(String owner) {
     return owner.isEmpty() ? "nobody" : owner.substring(0, 6);
   }
 }

@@ -36,7 +36,7 @@ final class LeaseServers {
   static final String NAME = "job";
 
   /** The longest lease that a process may ask for. */
-  static final Duration LONGEST = Duration.ofSeconds(2);
+  static final Duration MAX_LEASE_TIME = Duration.ofSeconds(2);
 
   private static final StoreKey EPOCH = StoreKey.of("pdk:{redlock}:e");
   static final StoreKey COUNTERS = StoreKey.of("pdk:{redlock}:c");
@@ -71,7 +71,7 @@ final class LeaseServers {
   }
 
   private long ttlMaxMillis(String owner) {
-    return Math.max(LONGEST.toMillis(), releaseDelays.getOrDefault(owner, 0L));
+    return Math.max(MAX_LEASE_TIME.toMillis(), releaseDelays.getOrDefault(owner, 0L));
   }
 
   /** Allows an owner's key to last until its delayed release, even beyond the longest lease. */
@@ -93,7 +93,7 @@ final class LeaseServers {
 
   /** Opens a process's store, with one new connection to each server. */
   CompletionStage<? extends LeaseStore> openStore(
-      Function<InMemoryRedis, Wire> connect, Machine machine, StoreOptions options) {
+      Function<InMemoryRedis, ProcessConnection> connect, Machine machine, StoreOptions options) {
     if (!redlock) {
       return RedisLeaseStore.openAsync(connect.apply(servers.get(0)), machine, options);
     }
@@ -101,7 +101,7 @@ final class LeaseServers {
     for (int i = 0; i < nodes; i++) {
       all.add(new RedlockNode(address(i), connect.apply(servers.get(i))));
     }
-    return RedlockLeaseStore.openAsync(all, LONGEST, machine, options);
+    return RedlockLeaseStore.openAsync(all, MAX_LEASE_TIME, machine, options);
   }
 
   private static String address(int server) {
@@ -153,17 +153,17 @@ final class LeaseServers {
   }
 
   /** Records that a server has lost data. */
-  void forgot(int server) {
+  void onDataLost(int server) {
     LeaseRules checker = rules.get(server);
     if (checker != null) {
-      checker.forgot();
+      checker.onDataLost();
     }
   }
 
-  void clockSteps(int server) {
+  void beforeClockJump(int server) {
     LeaseRules checker = rules.get(server);
     if (checker != null) {
-      checker.clockSteps();
+      checker.beforeClockJump();
     }
   }
 
@@ -182,7 +182,7 @@ final class LeaseServers {
   }
 
   /** Checks that no subscription and no lease is left. */
-  void checkAtRest() {
+  void checkNoLeaks() {
     for (int i = 0; i < nodes; i++) {
       if (servers.get(i).subscriptionCount() > 0) {
         world.violate(Invariant.I12, "subscriptions left on server " + i);
@@ -203,8 +203,8 @@ final class LeaseServers {
     static final List<InMemoryRedis.Saved> SERVERS = bootstrap();
 
     private static List<InMemoryRedis.Saved> bootstrap() {
-      Clockwork clockwork = new Clockwork();
-      Machine machine = new Machine(clockwork, new SplittableRandom(1), 1, 0);
+      Scheduler scheduler = new Scheduler();
+      Machine machine = new Machine(scheduler, new SplittableRandom(1), 1, 0);
       List<InMemoryRedis> servers = new ArrayList<>();
       List<RedlockNode> group = new ArrayList<>();
       for (int i = 0; i < REDLOCK_NODES; i++) {
@@ -215,17 +215,17 @@ final class LeaseServers {
       boolean[] done = {false};
       RedlockLeaseStore.bootstrapAsync(
               group,
-              LONGEST,
+              MAX_LEASE_TIME,
               RedlockBootstrap.NEW_SERVERS,
               machine,
               new StoreOptions(Duration.ofSeconds(10), Duration.ofSeconds(1)))
           .whenComplete((number, error) -> done[0] = error == null);
-      clockwork.runUntil(() -> done[0], Duration.ofSeconds(60).toNanos());
-      servers.forEach(Bootstrapped::forgetUnused);
+      scheduler.runUntil(() -> done[0], Duration.ofSeconds(60).toNanos());
+      servers.forEach(Bootstrapped::deleteUnusedCounters);
       return done[0] ? servers.stream().map(InMemoryRedis::save).toList() : List.of();
     }
 
-    private static void forgetUnused(InMemoryRedis server) {
+    private static void deleteUnusedCounters(InMemoryRedis server) {
       KeyState counters = server.state(COUNTERS);
       for (String bucket : counters == null ? List.<String>of() : counters.fields().keySet()) {
         if (!BUCKETS.contains(bucket)) {

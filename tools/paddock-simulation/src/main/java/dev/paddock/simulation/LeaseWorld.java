@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.LeaseProcess.OPENING;
+import static dev.paddock.simulation.LeaseProcess.CONNECT_TIMEOUT;
 
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.spi.Environment;
@@ -25,7 +25,7 @@ final class LeaseWorld extends World {
   private static final int PROCESSES = 3;
 
   private final List<LeaseProcess> processes = new ArrayList<>();
-  private final Environment wires = networkEnvironment();
+  private final Environment networkEnv = networkEnvironment();
   private final LeaseServers lockServers;
   private final InMemoryRedis registerServer;
   private final FencedRegister register;
@@ -46,19 +46,19 @@ final class LeaseWorld extends World {
     registerServer.setObserver(new RegisterWatcher(nodes));
   }
 
-  static World single(long seed, UnaryOperator<Plan> cut, boolean traced) {
-    return of(seed, cut, traced, false, 1);
+  static World single(long seed, UnaryOperator<Plan> planFilter, boolean traced) {
+    return of(seed, planFilter, traced, false, 1);
   }
 
-  static World redlock(long seed, UnaryOperator<Plan> cut, boolean traced) {
-    return of(seed, cut, traced, true, LeaseServers.REDLOCK_NODES);
+  static World redlock(long seed, UnaryOperator<Plan> planFilter, boolean traced) {
+    return of(seed, planFilter, traced, true, LeaseServers.REDLOCK_NODES);
   }
 
   private static World of(
-      long seed, UnaryOperator<Plan> cut, boolean traced, boolean redlock, int nodes) {
+      long seed, UnaryOperator<Plan> planFilter, boolean traced, boolean redlock, int nodes) {
     SplittableRandom random = new SplittableRandom(seed);
-    Plan plan = LeasePlans.draw(seed, random, PROCESSES, nodes, redlock);
-    return new LeaseWorld(seed, cut.apply(plan), random, traced, redlock, nodes);
+    Plan plan = LeasePlans.generate(seed, random, PROCESSES, nodes, redlock);
+    return new LeaseWorld(seed, planFilter.apply(plan), random, traced, redlock, nodes);
   }
 
   /** Checks each request that one of the lock's servers executes. */
@@ -80,16 +80,16 @@ final class LeaseWorld extends World {
       LeaseRules rules = lockServers.rulesFor(server(), request);
       if (rules != null) {
         rules.after(request, reply, error);
-        probe(rules);
+        scheduleExpiryCheck(rules);
       }
       history.checkValidity();
     }
 
     /** Schedules another validity check for just after the lease expires on this server. */
-    private void probe(LeaseRules rules) {
+    private void scheduleExpiryCheck(LeaseRules rules) {
       long left = rules.endsMillis() - servers.get(server()).clockMillis();
       if (left > 0) {
-        clockwork.after((left + 2) * 1_000_000, history::checkValidity);
+        scheduler.after((left + 2) * 1_000_000, history::checkValidity);
       }
     }
   }
@@ -120,7 +120,7 @@ final class LeaseWorld extends World {
 
   @Override
   boolean isRepeatable(RedisRequest request) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     return !name.equals("FENCED_WRITE") && !name.startsWith("EVAL");
   }
 
@@ -136,23 +136,24 @@ final class LeaseWorld extends World {
       processes.add(newProcess(i));
       processes.get(i).open();
     }
-    clockwork.runUntil(
-        () -> processes.stream().allMatch(LeaseProcess::isOpen) || isOver(),
-        clockwork.now() + OPENING.multipliedBy(4).toNanos());
+    scheduler.runUntil(
+        () -> processes.stream().allMatch(LeaseProcess::isOpen) || hasViolation(),
+        scheduler.now() + CONNECT_TIMEOUT.multipliedBy(4).toNanos());
   }
 
   private LeaseProcess newProcess(int slot) {
-    return new LeaseProcess(this, slot, wires, lockServers, registerServer, history::onExtended);
+    return new LeaseProcess(
+        this, slot, networkEnv, lockServers, registerServer, history::onExtended);
   }
 
   @Override
-  void forgot(int server, boolean rolledBack) {
-    lockServers.forgot(server);
+  void onDataLost(int server, boolean rolledBack) {
+    lockServers.onDataLost(server);
     history.onDataLost();
   }
 
   @Override
-  boolean maySuffer(Step step) {
+  boolean mayInjectFault(Step step) {
     return switch (step.kind()) {
       // Fail one server at a time, because Redlock needs a new bootstrap if a majority fails.
       case RESTART, RESTART_LOST, ROLLED_BACK, FLUSHALL ->
@@ -164,15 +165,15 @@ final class LeaseWorld extends World {
   }
 
   @Override
-  void clockSteps(int server) {
-    lockServers.clockSteps(server);
-    history.breakPromises();
+  void beforeClockJump(int server) {
+    lockServers.beforeClockJump(server);
+    history.exemptCurrentLeases();
   }
 
   @Override
-  void suffer(Step step) {
+  void injectFault(Step step) {
     if (step.kind() == Kind.EVICTION && lockServers.evict()) {
-      forgot(0, false);
+      onDataLost(0, false);
     }
   }
 
@@ -184,16 +185,16 @@ final class LeaseWorld extends World {
     }
     process.kill();
     processes.set(slot, newProcess(slot));
-    clockwork.after(Duration.ofMillis(50).toNanos(), processes.get(slot)::open);
+    scheduler.after(Duration.ofMillis(50).toNanos(), processes.get(slot)::open);
   }
 
   @Override
-  void operate(Step step) {
-    operations.run(processes.get(step.who()), step);
+  void runOperation(Step step) {
+    operations.run(processes.get(step.target()), step);
   }
 
   @Override
-  void settle() {
+  void runFinalChecks() {
     new LeaseFinalChecks(this, processes, lockServers, operations, history, register).run();
   }
 

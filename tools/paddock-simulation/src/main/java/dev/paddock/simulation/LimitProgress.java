@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Checks that loads make progress under a load limit (I20), in one randomly chosen scenario. */
 @SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class LimitProgress {
-  private static final Duration QUERY = Duration.ofMillis(20);
+  private static final Duration QUERY_TIME = Duration.ofMillis(20);
 
   private final LimitWorld world;
   private final int permits;
@@ -32,43 +32,43 @@ final class LimitProgress {
 
   void check() {
     // Every process learns of the others, and the limit recovers from any loss of its record.
-    world.pods.forEach(pod -> get(pod, QUERY));
+    world.pods.forEach(pod -> get(pod, QUERY_TIME));
     world.awaitAnswers();
     world.pause(Duration.ofSeconds(3));
     switch (world.random.nextInt(5)) {
-      case 0 -> coldStart();
-      case 1 -> deadHolder();
-      case 2 -> nestedLoads();
-      case 3 -> foregroundFirst();
-      default -> outage();
+      case 0 -> checkColdStart();
+      case 1 -> checkDeadHolder();
+      case 2 -> checkNestedLoads();
+      case 3 -> checkForegroundFirst();
+      default -> checkOutage();
     }
     world.awaitAnswers();
   }
 
-  private void coldStart() {
+  private void checkColdStart() {
     int rounds = 10 * FleetWorld.PROCESSES;
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (int i = 0; i < rounds * permits; i++) {
-      calls.add(get(world.pods.get(i % FleetWorld.PROCESSES), QUERY));
+      calls.add(get(world.pods.get(i % FleetWorld.PROCESSES), QUERY_TIME));
     }
     expect(
         calls,
-        QUERY.multipliedBy(rounds * 100L).dividedBy(80),
+        QUERY_TIME.multipliedBy(rounds * 100L).dividedBy(80),
         "a cold start at 80% of the limit's throughput");
   }
 
-  private void deadHolder() {
+  private void checkDeadHolder() {
     IntStream.range(0, permits).forEach(i -> get(world.pods.get(0), Duration.ofSeconds(10)));
-    world.pause(world.draws.millis(50, 1_500));
+    world.pause(world.choices.millis(50, 1_500));
     world.kill(0);
     expect(
-        List.of(get(world.pods.get(1), QUERY)),
+        List.of(get(world.pods.get(1), QUERY_TIME)),
         world.limit.leaseTime().plusMillis(100),
         "a load that needs a dead process's permit");
   }
 
   /** Gives every permit to a load whose nested load may be queued in another process. */
-  private void nestedLoads() {
+  private void checkNestedLoads() {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (int i = 0; i <= permits; i++) {
       Pod pod = world.pods.get(world.random.nextInt(FleetWorld.PROCESSES));
@@ -79,16 +79,21 @@ final class LimitProgress {
               "key" + ++keys,
               (key, context) ->
                   world
-                      .query(pod, key, QUERY, false, () -> get(pod, inner, loader(pod, QUERY)))
+                      .query(
+                          pod,
+                          key,
+                          QUERY_TIME,
+                          false,
+                          () -> get(pod, inner, loader(pod, QUERY_TIME)))
                       .<@Nullable String>thenApply(done -> key)));
     }
-    world.pause(QUERY.dividedBy(2));
-    calls.add(get(world.pods.get(0), "shared0", loader(world.pods.get(0), QUERY)));
+    world.pause(QUERY_TIME.dividedBy(2));
+    calls.add(get(world.pods.get(0), "shared0", loader(world.pods.get(0), QUERY_TIME)));
     expect(calls, Duration.ofSeconds(2), "nested loads");
   }
 
   /** Checks that a caller waits neither for another process's backlog nor for any refreshes. */
-  private void foregroundFirst() {
+  private void checkForegroundFirst() {
     Duration slow = Duration.ofMillis(200);
     Pod busy = world.pods.get(0);
     Cache<String, String> cache = busy.caches.get(LimitWorld.PLAIN);
@@ -100,22 +105,22 @@ final class LimitProgress {
         get(busy, slow);
       }
     }
-    world.pause(QUERY);
+    world.pause(QUERY_TIME);
     Pod caller = world.pods.get(refreshes ? world.random.nextInt(2) : 1);
     expect(
-        List.of(get(caller, QUERY)),
+        List.of(get(caller, QUERY_TIME)),
         slow.multipliedBy(3),
         "a load behind " + (refreshes ? "refreshes" : "another process's backlog"));
   }
 
-  private void outage() {
+  private void checkOutage() {
     Duration length = Duration.ofSeconds(2);
     world.count.takePeak();
     world.count.exemptFor(length);
     world.server().setInterceptor(request -> RequestFate.NOT_SENT);
     List<CompletableFuture<?>> calls = new ArrayList<>();
     world.pods.forEach(
-        pod -> IntStream.rangeClosed(0, permits).forEach(i -> calls.add(get(pod, QUERY))));
+        pod -> IntStream.rangeClosed(0, permits).forEach(i -> calls.add(get(pod, QUERY_TIME))));
     expect(calls, length, "loads without Redis");
     int peak = world.count.takePeak();
     // Each process needs at least one permit.
@@ -128,7 +133,7 @@ final class LimitProgress {
 
   private void expect(List<CompletableFuture<?>> calls, Duration limit, String what) {
     CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
-    if (!world.within(limit, all::isDone) || all.isCompletedExceptionally()) {
+    if (!world.runUntil(limit, all::isDone) || all.isCompletedExceptionally()) {
       world.violate(Invariant.I20, what + " did not succeed within " + limit.toMillis() + " ms");
     }
   }

@@ -51,13 +51,13 @@ final class LimitRules {
   private static final int SHARED_EXTRA_TIMEOUTS = 2;
 
   /** Timeouts count as rare if fewer than one in this many loads of a process times out. */
-  private static final int RARE_LOADS = 20;
+  private static final int LOADS_PER_RARE_TIMEOUT = 20;
 
   /** For how many timeouts a process may still reject calls, if it has since loaded a value. */
   private static final int RECOVERY_TIMEOUTS = 3;
 
   /** For how many timeouts a process may still reject calls, if it has loaded no value since. */
-  private static final int SILENT_TIMEOUTS = 10;
+  private static final int IDLE_TIMEOUTS = 10;
 
   private final TrafficWorld world;
   private final TrafficHistory history;
@@ -76,15 +76,15 @@ final class LimitRules {
     this.history = world.history;
     this.limit = limit;
     this.incident = world.shape.incident;
-    this.loads = history.calls.stream().filter(TrafficCall::loads).toList();
+    this.loads = history.calls.stream().filter(TrafficCall::ranLoad).toList();
     this.timeout = Math.max(SECOND, world.shape.timeoutMillis * 1_000_000L);
     long round = Math.max(timeout, timeout * world.shape.processes / limit.permits());
     this.noticeNanos = 2 * timeout + 3 * round;
   }
 
   void check() {
-    loads.stream().filter(load -> history.isCalm(load.loadStart)).forEach(this::checkRunning);
-    history.calls.stream().filter(TrafficCall::isTurnedAway).forEach(this::checkTurnedAway);
+    loads.stream().filter(load -> history.isFaultFree(load.loadStart)).forEach(this::checkRunning);
+    history.calls.stream().filter(TrafficCall::isRejected).forEach(this::checkRejected);
     if (incident != null && incident.stallMillis() > 0) {
       checkOutage(world.source.stalledFrom + noticeNanos, world.source.stalledUntil);
     }
@@ -122,7 +122,7 @@ final class LimitRules {
     }
   }
 
-  private void checkTurnedAway(TrafficCall call) {
+  private void checkRejected(TrafficCall call) {
     long now = call.answered;
     if (now - call.missed < TrafficWorld.MAX_WAIT.toNanos() - SLACK
         && !mayHaveFoundQueueFull(call)
@@ -155,18 +155,18 @@ final class LimitRules {
                     && !other.equals(call)
                     && other.missed <= now
                     && Math.max(other.missed, other.waitEnd())
-                            + (other.stayed() ? SLACK : SECOND / 10 + SLACK)
+                            + (other.awaitedResult() ? SLACK : SECOND / 10 + SLACK)
                         >= now);
   }
 
   private boolean sharesCache(TrafficCall one, TrafficCall other) {
-    return one.isNear(other)
+    return one.sharesProcess(other)
         && limit.cacheOf(one.arrival.key()) == limit.cacheOf(other.arrival.key());
   }
 
   private boolean hasOutlastedOtherCaches(TrafficCall call) {
     return call.answered - call.missed >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - SLACK
-        && keepsTimingOut(call, call::isNear);
+        && keepsTimingOut(call, call::sharesProcess);
   }
 
   /** Returns whether the selected loads had a recent timeout that was not a rare one. */
@@ -185,16 +185,17 @@ final class LimitRules {
     boolean recovered =
         own.stream().skip(timeouts[last]).anyMatch(load -> load.ending == Ending.VALUE);
     long since = call.answered - own.get(timeouts[last]).loadEnd;
-    return since <= (recovered ? RECOVERY_TIMEOUTS : SILENT_TIMEOUTS) * timeout + SLACK;
+    return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + SLACK;
   }
 
   /** Whether the last timeout follows a long pause, or the last four are far apart on average. */
   private boolean isRare(List<TrafficCall> own, int[] timeouts) {
     int last = timeouts.length - 1;
     long pause = own.get(timeouts[last]).loadEnd - own.get(timeouts[last - 1]).loadEnd;
-    return pause > SILENT_TIMEOUTS * timeout + SLACK
+    return pause > IDLE_TIMEOUTS * timeout + SLACK
         || IntStream.rangeClosed(1, Math.min(3, last))
-            .allMatch(back -> timeouts[last] - timeouts[last - back] > back * RARE_LOADS);
+            .allMatch(
+                back -> timeouts[last] - timeouts[last - back] > back * LOADS_PER_RARE_TIMEOUT);
   }
 
   /**
@@ -210,7 +211,7 @@ final class LimitRules {
         world.planned().stream()
             .filter(call -> call.start >= noticed && !Incident.hangs(call.arrival))
             .toList();
-    long failed = healthy.stream().filter(TrafficCall::isTurnedAway).count();
+    long failed = healthy.stream().filter(TrafficCall::isRejected).count();
     // With a single permit, a process often has to wait for a slow load of its own.
     int oneIn = limit.permits() >= 2 * world.shape.processes ? 5 : 2;
     if (oneIn * failed > healthy.size()) {

@@ -30,7 +30,7 @@ final class LimitWorld extends FleetWorld {
   static final int PLAIN = 2;
 
   final LoadLimit limit;
-  final LoadCount count;
+  final LoadCounter count;
   private final int keys;
   private final boolean nesting;
 
@@ -40,8 +40,8 @@ final class LimitWorld extends FleetWorld {
         new LoadLimit(
             "source",
             random.nextInt(1, random.nextBoolean() ? 3 : 7),
-            random.nextBoolean() ? LoadLimit.DEFAULT_LEASE_TIME : draws.millis(200, 1_000));
-    count = new LoadCount(this, limit);
+            random.nextBoolean() ? LoadLimit.DEFAULT_LEASE_TIME : choices.millis(200, 1_000));
+    count = new LoadCounter(this, limit);
     keys = random.nextBoolean() ? 8 : 1_000;
     nesting = random.nextInt(4) > 0;
   }
@@ -81,7 +81,7 @@ final class LimitWorld extends FleetWorld {
       case EXPIRE -> pod.call("expire " + key, cache.expireAsync(key));
       case INVALIDATE, CLEAR ->
           pod.call(
-              step.kind().shown() + " " + key,
+              step.kind().label() + " " + key,
               step.kind() == Kind.CLEAR && settings.tagged
                   ? cache.clearAsync()
                   : cache.invalidateAsync(key));
@@ -93,11 +93,11 @@ final class LimitWorld extends FleetWorld {
   private String key(int level) {
     return level == OUTER
         ? "outer" + random.nextInt(keys)
-        : "inner" + clockwork.now() / 1_000_000_000 + "-" + random.nextInt(2);
+        : "inner" + scheduler.now() / 1_000_000_000 + "-" + random.nextInt(2);
   }
 
   private CallOptions<String, String> options(Cache<String, String> cache) {
-    CallOptions<String, String> drawn = settings.drawCall(cache.options());
+    CallOptions<String, String> drawn = settings.randomCallOptions(cache.options());
     return drawn.isBypassed() ? cache.options() : drawn;
   }
 
@@ -126,14 +126,14 @@ final class LimitWorld extends FleetWorld {
   }
 
   private CompletableFuture<?> load(Pod pod, int level, String what) {
-    Duration time = draws.millis(1, strikes(Kind.LONG_LOAD) ? 4_000 : 200);
+    Duration time = choices.millis(1, shouldInject(Kind.LONG_LOAD) ? 4_000 : 200);
     return query(
         pod,
         what,
         time,
         nesting && level == INNER,
         () -> {
-          if (strikes(Kind.FAILING_LOAD)) {
+          if (shouldInject(Kind.FAILING_LOAD)) {
             return CompletableFuture.failedFuture(new IllegalStateException("source failed"));
           }
           int nested = nesting && level == OUTER ? random.nextInt(3) : 0;
@@ -147,40 +147,40 @@ final class LimitWorld extends FleetWorld {
   /** Queries the source for a loader, and then runs the rest of the load. */
   CompletableFuture<?> query(
       Pod pod, String what, Duration time, boolean nested, Supplier<CompletableFuture<?>> rest) {
-    LoadCount.Load load = count.begin(pod, what, time, nested);
+    LoadCounter.Load load = count.begin(pod, what, time, nested);
     var scope = LoadLimit.currentScope();
     CompletableFuture<Boolean> queried = new CompletableFuture<>();
-    clockwork.after(
+    scheduler.after(
         time.toNanos(),
         () -> pod.machine.receive(() -> scope.execute(() -> queried.complete(true))));
     return queried.thenCompose(done -> rest.get()).whenComplete((done, error) -> load.end());
   }
 
   @Override
-  void executed(RedisRequest request, @Nullable Object reply) {
-    if (Texts.name(request).equals("PERMITS")) {
+  void afterCommand(RedisRequest request, @Nullable Object reply) {
+    if (RedisText.name(request).equals("PERMITS")) {
       for (Pod pod : pods) {
         if (pod.client.equals(request.client())) {
-          count.reported(pod, Long.parseLong(Texts.arg(request, 0).split(" ", 3)[1]));
+          count.recordRenewal(pod, Long.parseLong(RedisText.arg(request, 0).split(" ", 3)[1]));
         }
       }
     }
   }
 
   @Override
-  void forgot(int server, boolean rolledBack) {
+  void onDataLost(int server, boolean rolledBack) {
     count.permitsLost();
   }
 
   @Override
   void checkRecovery(long healedNanos) {
     pause(Duration.ofSeconds(10));
-    within(Duration.ofMinutes(1), count::isIdle);
+    runUntil(Duration.ofMinutes(1), count::isIdle);
     // Skip the progress checks if a per-process limit would be the bottleneck.
-    if (!isOver() && !draws.used().contains("Builder.maxConcurrentLoads")) {
+    if (!hasViolation() && !choices.used().contains("Builder.maxConcurrentLoads")) {
       new LimitProgress(this).check();
-      if (!isOver() && limit.permits() > 1) {
-        new PoolCycle(this).check();
+      if (!hasViolation() && limit.permits() > 1) {
+        new PoolDeadlockCheck(this).check();
       }
     }
   }

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Linearizability {
   /** Longer histories are not checked, because the search would take too long. */
-  private static final int OPERATIONS_MAX = 40;
+  private static final int MAX_OPERATIONS = 40;
 
-  private static final int STATES_MAX = 200_000;
+  private static final int MAX_STATES = 200_000;
 
   private Linearizability() {}
 
@@ -33,8 +33,11 @@ final class Linearizability {
    * @param step returns the next state, or null if the answer is impossible in the given state
    */
   record Operation<S>(
-      String what, long callNanos, long answerNanos, BiFunction<S, Boolean, @Nullable S> step) {
-    boolean isOpen() {
+      String description,
+      long callNanos,
+      long answerNanos,
+      BiFunction<S, Boolean, @Nullable S> step) {
+    boolean isUnanswered() {
       return answerNanos == Long.MAX_VALUE;
     }
   }
@@ -43,42 +46,42 @@ final class Linearizability {
   static <S> @Nullable String check(S initial, List<Operation<S>> history) {
     List<Operation<S>> operations = new ArrayList<>(history);
     operations.sort(Comparator.comparingLong(Operation::callNanos));
-    if (operations.size() > OPERATIONS_MAX) {
+    if (operations.size() > MAX_OPERATIONS) {
       return null;
     }
     Search<S> search = new Search<>(operations);
-    if (search.possible(initial, new BitSet()) || search.tried.size() >= STATES_MAX) {
+    if (search.canLinearize(initial, new BitSet()) || search.visited.size() >= MAX_STATES) {
       return null;
     }
     StringBuilder shown = new StringBuilder();
     for (Operation<S> operation : operations) {
       shown
           .append(shown.isEmpty() ? "" : "; ")
-          .append(operation.what())
+          .append(operation.description())
           .append(" [")
           .append(operation.callNanos() / 1_000_000)
           .append("..")
-          .append(operation.isOpen() ? "" : operation.answerNanos() / 1_000_000)
+          .append(operation.isUnanswered() ? "" : operation.answerNanos() / 1_000_000)
           .append("]");
     }
     return shown.toString();
   }
 
-  private record Tried<S>(S state, BitSet done) {}
+  private record SearchState<S>(S state, BitSet done) {}
 
   private static final class Search<S> {
     private final List<Operation<S>> operations;
-    private final Set<Tried<S>> tried = new HashSet<>();
+    private final Set<SearchState<S>> visited = new HashSet<>();
 
     Search(List<Operation<S>> operations) {
       this.operations = operations;
     }
 
-    boolean possible(S state, BitSet done) {
+    boolean canLinearize(S state, BitSet done) {
       long firstAnswer = Long.MAX_VALUE;
       boolean all = true;
       for (int i = 0; i < operations.size(); i++) {
-        if (!done.get(i) && !operations.get(i).isOpen()) {
+        if (!done.get(i) && !operations.get(i).isUnanswered()) {
           all = false;
           firstAnswer = Math.min(firstAnswer, operations.get(i).answerNanos());
         }
@@ -86,7 +89,8 @@ final class Linearizability {
       if (all) {
         return true;
       }
-      if (tried.size() >= STATES_MAX || !tried.add(new Tried<>(state, (BitSet) done.clone()))) {
+      if (visited.size() >= MAX_STATES
+          || !visited.add(new SearchState<>(state, (BitSet) done.clone()))) {
         return false;
       }
       for (int i = 0; i < operations.size(); i++) {
@@ -94,13 +98,13 @@ final class Linearizability {
         if (done.get(i) || operation.callNanos() > firstAnswer) {
           continue;
         }
-        S next = operation.step().apply(state, operation.isOpen());
+        S next = operation.step().apply(state, operation.isUnanswered());
         // Skip impossible operations, and unanswered ones that would change nothing.
-        if (next == null || (operation.isOpen() && next.equals(state))) {
+        if (next == null || (operation.isUnanswered() && next.equals(state))) {
           continue;
         }
         done.set(i);
-        if (possible(next, done)) {
+        if (canLinearize(next, done)) {
           return true;
         }
         done.clear(i);

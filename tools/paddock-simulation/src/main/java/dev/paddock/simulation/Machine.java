@@ -18,12 +18,12 @@ final class Machine implements Environment {
   /** 2026-01-01T00:00:00Z, an arbitrary start. */
   static final long WALL_START_MILLIS = 1_767_225_600_000L;
 
-  private final Clockwork clockwork;
+  private final Scheduler scheduler;
   private final SplittableRandom random;
   private final long nanoOrigin;
   private final double rate;
-  private final ArrayDeque<Runnable> held = new ArrayDeque<>();
-  private final Executor executor = task -> enter(task, "");
+  private final ArrayDeque<Runnable> heldTasks = new ArrayDeque<>();
+  private final Executor executor = task -> dispatch(task, "");
   private Consumer<String> onFreeze = why -> {};
   private long wallOffsetMillis;
   private int pendingTimers;
@@ -34,8 +34,8 @@ final class Machine implements Environment {
   private boolean dead;
 
   /** Creates a machine whose clocks run at {@code rate} times the true speed. */
-  Machine(Clockwork clockwork, SplittableRandom random, double rate, long wallOffsetMillis) {
-    this.clockwork = clockwork;
+  Machine(Scheduler scheduler, SplittableRandom random, double rate, long wallOffsetMillis) {
+    this.scheduler = scheduler;
     this.random = random;
     // A random origin exposes code that compares nanoTime values instead of their differences.
     this.nanoOrigin = random.nextLong();
@@ -45,31 +45,27 @@ final class Machine implements Environment {
 
   @Override
   public long nanoTime() {
-    return nanoOrigin + (long) (clockwork.now() * rate);
+    return nanoOrigin + (long) (scheduler.now() * rate);
   }
 
   @Override
   public long wallMillis() {
-    return WALL_START_MILLIS + wallOffsetMillis + (long) (clockwork.now() * rate) / 1_000_000;
+    return WALL_START_MILLIS + wallOffsetMillis + (long) (scheduler.now() * rate) / 1_000_000;
   }
 
   void stepWall(long millis) {
     wallOffsetMillis += millis;
   }
 
-  long wallOffsetMillis() {
-    return wallOffsetMillis;
-  }
-
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
     boolean[] over = {false};
     pendingTimers++;
-    Clockwork.Event event =
-        clockwork.after(
+    Scheduler.Event event =
+        scheduler.after(
             (long) Math.ceil(Math.max(0, delayNanos) / rate),
             () ->
-                enter(
+                dispatch(
                     () -> {
                       // The timer may have been cancelled while this task was held back.
                       if (!over[0]) {
@@ -83,7 +79,7 @@ final class Machine implements Environment {
       if (!over[0]) {
         over[0] = true;
         pendingTimers--;
-        event.callOff();
+        event.cancel();
       }
     };
   }
@@ -95,47 +91,47 @@ final class Machine implements Environment {
 
   /** Queues the handling of a reply or message as a task of this process. */
   void receive(Runnable step) {
-    enter(step, "network");
+    dispatch(step, "network");
   }
 
-  private void enter(Runnable step, String from) {
+  private void dispatch(Runnable step, String from) {
     if (from.equals("timer")) {
-      step(step);
+      runTask(step);
     } else {
-      clockwork.after(0, () -> step(step));
+      scheduler.after(0, () -> runTask(step));
     }
   }
 
-  private void step(Runnable step) {
+  private void runTask(Runnable step) {
     if (dead) {
       return;
     }
     if (isFrozen()) {
-      held.add(step);
+      heldTasks.add(step);
       return;
     }
     if (stepsToFreeze >= 0 && --stepsToFreeze < 0) {
       freeze(freezeNanos);
-      held.add(step);
+      heldTasks.add(step);
       return;
     }
     step.run();
   }
 
   /** Freezes the process for the given time, after it has run {@code steps} more tasks. */
-  void freezeAt(int steps, long nanos, Consumer<String> told) {
+  void freezeAt(int steps, long nanos, Consumer<String> listener) {
     stepsToFreeze = steps;
     freezeNanos = nanos;
-    onFreeze = told;
+    onFreeze = listener;
   }
 
   void freeze(long nanos) {
     if (isFrozen() || dead) {
       return;
     }
-    frozenSinceNanos = clockwork.now();
+    frozenSinceNanos = scheduler.now();
     onFreeze.accept("frozen for " + nanos / 1_000_000 + " ms");
-    clockwork.after(nanos, this::thaw);
+    scheduler.after(nanos, this::thaw);
   }
 
   /** Resumes the process, and cancels a freeze that has not started yet. */
@@ -144,12 +140,12 @@ final class Machine implements Environment {
     if (!isFrozen()) {
       return;
     }
-    frozenNanos += clockwork.now() - frozenSinceNanos;
+    frozenNanos += scheduler.now() - frozenSinceNanos;
     frozenSinceNanos = -1;
     onFreeze.accept("resumes");
-    while (!held.isEmpty()) {
-      Runnable step = held.remove();
-      clockwork.after(0, () -> step(step));
+    while (!heldTasks.isEmpty()) {
+      Runnable step = heldTasks.remove();
+      scheduler.after(0, () -> runTask(step));
     }
   }
 
@@ -159,13 +155,13 @@ final class Machine implements Environment {
 
   /** Returns the total time for which the process has been frozen. */
   long frozenNanos() {
-    return frozenNanos + (isFrozen() ? clockwork.now() - frozenSinceNanos : 0);
+    return frozenNanos + (isFrozen() ? scheduler.now() - frozenSinceNanos : 0);
   }
 
   /** Kills the process. None of its tasks or timers will run again. */
   void kill() {
     dead = true;
-    held.clear();
+    heldTasks.clear();
   }
 
   boolean isDead() {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Loads a second copy of Paddock, in which one class or script is mutated. */
 final class MutantLoader extends ClassLoader {
-  private static final String OURS = "dev.paddock.";
+  private static final String PADDOCK_PACKAGE = "dev.paddock.";
 
   private final Map<String, byte[]> classes;
   private final Map<String, byte[]> resources;
@@ -54,7 +54,7 @@ final class MutantLoader extends ClassLoader {
     DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
     try (StandardJavaFileManager standard =
             compiler.getStandardFileManager(problems, null, StandardCharsets.UTF_8);
-        InMemory files = new InMemory(standard)) {
+        InMemoryFileManager files = new InMemoryFileManager(standard)) {
       boolean done =
           compiler
               .getTask(
@@ -80,7 +80,7 @@ final class MutantLoader extends ClassLoader {
 
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-    if (!name.startsWith(OURS)) {
+    if (!name.startsWith(PADDOCK_PACKAGE)) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {
@@ -125,10 +125,11 @@ final class MutantLoader extends ClassLoader {
     }
   }
 
-  private static final class InMemory extends ForwardingJavaFileManager<JavaFileManager> {
+  private static final class InMemoryFileManager
+      extends ForwardingJavaFileManager<JavaFileManager> {
     private final Map<String, ByteArrayOutputStream> out = new HashMap<>();
 
-    InMemory(JavaFileManager files) {
+    InMemoryFileManager(JavaFileManager files) {
       super(files);
     }
 

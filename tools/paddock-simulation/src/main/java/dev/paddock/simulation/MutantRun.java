@@ -21,14 +21,14 @@ public final class MutantRun {
         new Simulator(
             Stream.of(Worlds.values()).filter(kind -> worlds.contains(kind.name())).toList());
     simulator.run(first, count, threads, () -> false);
-    if (simulator.found().isEmpty()) {
+    if (simulator.failures().isEmpty()) {
       return List.of();
     }
-    Found found = simulator.found().get(0);
+    FailedRun found = simulator.failures().get(0);
     return List.of(
         found.violation().invariant().name(),
         Long.toString(found.seed()),
-        Long.toString(simulator.worlds()),
-        found.violation().what());
+        Long.toString(simulator.runCount()),
+        found.violation().description());
   }
 }

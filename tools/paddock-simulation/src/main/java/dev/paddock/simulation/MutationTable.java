@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the mutations, and reports which invariant caught each. */
 final class MutationTable {
   /** A mutation must be caught within this many runs, which always use the same seeds. */
-  static final int WORLDS_MAX = 10_000;
+  static final int MAX_RUNS = 10_000;
 
   private static final long FIRST_SEED = 1;
 
@@ -62,7 +62,7 @@ final class MutationTable {
             "%-26s %-9s %7s %7s  %s%n",
             mutation.name(),
             row.caught().isEmpty() ? "NONE" : row.caught().get(0),
-            row.caught().isEmpty() ? WORLDS_MAX : row.caught().get(2),
+            row.caught().isEmpty() ? MAX_RUNS : row.caught().get(2),
             row.caught().isEmpty() ? "" : row.caught().get(1),
             mutation.what());
         out.flush();
@@ -75,12 +75,7 @@ final class MutationTable {
       out.println(
           missed == 0
               ? rows.size() + " of " + rows.size() + " were caught."
-              : missed
-                  + " of "
-                  + rows.size()
-                  + " were NOT caught within "
-                  + WORLDS_MAX
-                  + " worlds.");
+              : missed + " of " + rows.size() + " were NOT caught within " + MAX_RUNS + " worlds.");
     }
     out.flush();
     return missed == 0 ? 0 : 1;
@@ -96,7 +91,7 @@ final class MutationTable {
                 null,
                 mutation.worlds().stream().map(Enum::name).toList(),
                 FIRST_SEED,
-                (long) WORLDS_MAX,
+                (long) MAX_RUNS,
                 threads);
     return ((List<?>) result).stream().map(String::valueOf).toList();
   }
@@ -112,7 +107,7 @@ final class MutationTable {
           .append(",\"invariant\":")
           .append(caught ? SimulateCommand.quoted(row.caught().get(0)) : "null")
           .append(",\"worlds\":")
-          .append(caught ? row.caught().get(2) : String.valueOf(WORLDS_MAX))
+          .append(caught ? row.caught().get(2) : String.valueOf(MAX_RUNS))
           .append(",\"seed\":")
           .append(caught ? row.caught().get(1) : "null")
           .append("}");

@@ -14,41 +14,41 @@ import java.util.function.BooleanSupplier;
 
 /** Delays, drops and duplicates messages. They stay in order unless the plan reorders them. */
 final class Network {
-  private static final long USUAL_MICROS = 100;
+  private static final long MIN_LATENCY_MICROS = 100;
 
-  private final Clockwork clockwork;
+  private final Scheduler scheduler;
   private final SplittableRandom random;
   private final boolean reordering;
-  private final Map<Kind, Long> injected;
+  private final Map<Kind, Long> faultCounts;
   private final Map<Kind, Double> rates = new EnumMap<>(Kind.class);
-  private final long[][] requestOrder;
-  private final long[][] replyOrder;
+  private final long[][] lastRequestArrival;
+  private final long[][] lastReplyArrival;
   private final long[][] linkDelay;
-  private final int[][] cutTo;
-  private final int[][] cutFrom;
+  private final int[][] requestBlocks;
+  private final int[][] replyBlocks;
   private final int[] down;
   private long stalledUntil;
-  private boolean calm;
-  private boolean hintless;
-  private int absent = -1;
+  private boolean faultFree;
+  private boolean dropsNotifications;
+  private int absentServer = -1;
   private RequestFate absentFate = RequestFate.NOT_SENT;
 
   Network(
-      Clockwork clockwork,
+      Scheduler scheduler,
       SplittableRandom random,
       Plan plan,
-      Map<Kind, Long> injected,
+      Map<Kind, Long> faultCounts,
       int processes,
       int servers) {
-    this.clockwork = clockwork;
+    this.scheduler = scheduler;
     this.random = random;
     this.reordering = plan.has(Kind.REORDER);
-    this.injected = injected;
-    requestOrder = new long[processes][servers];
-    replyOrder = new long[processes][servers];
+    this.faultCounts = faultCounts;
+    lastRequestArrival = new long[processes][servers];
+    lastReplyArrival = new long[processes][servers];
     linkDelay = new long[processes][servers];
-    cutTo = new int[processes][servers];
-    cutFrom = new int[processes][servers];
+    requestBlocks = new int[processes][servers];
+    replyBlocks = new int[processes][servers];
     down = new int[servers];
     for (Kind kind :
         new Kind[] {Kind.SLOW, Kind.LOST_REQUEST, Kind.LOST_REPLY, Kind.BROKEN, Kind.DUPLICATE}) {
@@ -57,9 +57,9 @@ final class Network {
     }
   }
 
-  void cut(int process, int server, boolean to, boolean from, int by) {
-    cutTo[process][server] += to ? by : 0;
-    cutFrom[process][server] += from ? by : 0;
+  void partition(int process, int server, boolean to, boolean from, int by) {
+    requestBlocks[process][server] += to ? by : 0;
+    replyBlocks[process][server] += from ? by : 0;
   }
 
   void delay(int process, int server, long nanos) {
@@ -68,7 +68,7 @@ final class Network {
 
   /** Holds back all requests for the given time. */
   void stall(long nanos) {
-    stalledUntil = Math.max(stalledUntil, clockwork.now() + nanos);
+    stalledUntil = Math.max(stalledUntil, scheduler.now() + nanos);
   }
 
   void down(int server, int by) {
@@ -77,58 +77,58 @@ final class Network {
 
   /** Runs a check while one server refuses all requests, or loses them if it is silent. */
   void withoutServer(int server, boolean silent, Runnable check) {
-    absent = server;
+    absentServer = server;
     absentFate = silent ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
     check.run();
-    absent = -1;
+    absentServer = -1;
   }
 
   /** Drops all further pub/sub messages. Requests and replies are unaffected. */
-  void dropHints() {
-    hintless = true;
+  void dropNotifications() {
+    dropsNotifications = true;
   }
 
   /** Returns the time by which all ordered messages that are in transit will have arrived. */
-  long quietNanos() {
+  long lastArrivalNanos() {
     long last = 0;
-    for (int process = 0; process < requestOrder.length; process++) {
-      for (int server = 0; server < requestOrder[process].length; server++) {
-        last = Math.max(last, requestOrder[process][server]);
-        last = Math.max(last, replyOrder[process][server]);
+    for (int process = 0; process < lastRequestArrival.length; process++) {
+      for (int server = 0; server < lastRequestArrival[process].length; server++) {
+        last = Math.max(last, lastRequestArrival[process][server]);
+        last = Math.max(last, lastReplyArrival[process][server]);
       }
     }
     return last;
   }
 
   /** Sets whether random network faults are switched off. */
-  void calm(boolean well) {
-    calm = well;
+  void setFaultFree(boolean well) {
+    faultFree = well;
   }
 
-  private boolean strikes(Kind kind) {
+  private boolean shouldInject(Kind kind) {
     Double rate = rates.get(kind);
     if (rate == null || rate == 0 || random.nextDouble() >= rate) {
       return false;
     }
-    injected.merge(kind, 1L, Long::sum);
+    faultCounts.merge(kind, 1L, Long::sum);
     return true;
   }
 
   private long delayNanos() {
-    if (!calm && strikes(Kind.SLOW)) {
+    if (!faultFree && shouldInject(Kind.SLOW)) {
       // A heavy tail: half a millisecond to two seconds.
       return (long) (500_000 * Math.pow(4_000, random.nextDouble()));
     }
-    return 1_000 * random.nextLong(USUAL_MICROS, 5 * USUAL_MICROS);
+    return 1_000 * random.nextLong(MIN_LATENCY_MICROS, 5 * MIN_LATENCY_MICROS);
   }
 
-  private long inOrder(long[][] order, int process, int server, long delay) {
-    if (reordering && !calm) {
+  private long orderedDelay(long[][] order, int process, int server, long delay) {
+    if (reordering && !faultFree) {
       return delay;
     }
-    long at = Math.max(clockwork.now() + delay, order[process][server] + 1);
+    long at = Math.max(scheduler.now() + delay, order[process][server] + 1);
     order[process][server] = at;
-    return at - clockwork.now();
+    return at - scheduler.now();
   }
 
   /**
@@ -138,26 +138,26 @@ final class Network {
    */
   RequestFate fate(int process, int server, RedisRequest request, BooleanSupplier isRepeatable) {
     boolean message = request.name().equals("MESSAGE");
-    long there = delayNanos() + (calm ? 0 : linkDelay[process][server]);
-    there += Math.max(0, stalledUntil - clockwork.now());
-    long back = delayNanos();
+    long outbound = delayNanos() + (faultFree ? 0 : linkDelay[process][server]);
+    outbound += Math.max(0, stalledUntil - scheduler.now());
+    long inbound = delayNanos();
     RequestFate fate = RequestFate.DELIVERED;
-    if (message && hintless) {
+    if (message && dropsNotifications) {
       fate = RequestFate.LOST_REQUEST;
-    } else if (server == absent) {
+    } else if (server == absentServer) {
       fate = absentFate;
     } else if (down[server] > 0) {
       fate = random.nextBoolean() ? RequestFate.NOT_SENT : RequestFate.BROKEN_BEFORE;
-    } else if (message ? cutFrom[process][server] > 0 : cutTo[process][server] > 0) {
+    } else if (message ? replyBlocks[process][server] > 0 : requestBlocks[process][server] > 0) {
       fate = RequestFate.LOST_REQUEST;
-    } else if (cutFrom[process][server] > 0) {
+    } else if (replyBlocks[process][server] > 0) {
       fate = RequestFate.LOST_REPLY;
-    } else if (!calm) {
-      if (strikes(Kind.LOST_REQUEST)) {
+    } else if (!faultFree) {
+      if (shouldInject(Kind.LOST_REQUEST)) {
         fate = RequestFate.LOST_REQUEST;
-      } else if (strikes(Kind.LOST_REPLY)) {
+      } else if (shouldInject(Kind.LOST_REPLY)) {
         fate = RequestFate.LOST_REPLY;
-      } else if (strikes(Kind.BROKEN)) {
+      } else if (shouldInject(Kind.BROKEN)) {
         fate =
             switch (random.nextInt(3)) {
               case 0 -> RequestFate.NOT_SENT;
@@ -167,14 +167,15 @@ final class Network {
       }
     }
     if (fate.executed()) {
-      there = inOrder(message ? replyOrder : requestOrder, process, server, there);
+      outbound =
+          orderedDelay(message ? lastReplyArrival : lastRequestArrival, process, server, outbound);
     }
     if (fate.answer() == RequestFate.Answer.REPLY) {
-      back = inOrder(replyOrder, process, server, there + back) - there;
+      inbound = orderedDelay(lastReplyArrival, process, server, outbound + inbound) - outbound;
     }
-    if (!calm && fate.executed() && strikes(Kind.DUPLICATE)) {
+    if (!faultFree && fate.executed() && shouldInject(Kind.DUPLICATE)) {
       boolean repeatable = isRepeatable.getAsBoolean();
-      long after = repeatable ? random.nextLong(300_000_000) : back / 2;
+      long after = repeatable ? random.nextLong(300_000_000) : inbound / 2;
       // Never duplicate an EVALSHA that gets NOSCRIPT. The sender falls back to EVAL, so the
       // duplicate could run although its sender was told that it had not.
       boolean refused = request.name().equals("EVALSHA") && request.script() == null;
@@ -182,6 +183,6 @@ final class Network {
         fate = fate.repeated(Duration.ofNanos(after));
       }
     }
-    return fate.delayed(Duration.ofNanos(there), Duration.ofNanos(Math.max(0, back)));
+    return fate.delayed(Duration.ofNanos(outbound), Duration.ofNanos(Math.max(0, inbound)));
   }
 }

@@ -6,7 +6,7 @@ package dev.paddock.simulation;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.paddock.simulation.Saves.Pattern;
+import dev.paddock.simulation.ExternalWriter.Pattern;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -15,7 +15,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Counts the rounds of {@link Saves} after which Redis still holds an outdated value 30 s later.
+ * Counts the rounds of {@link ExternalWriter} after which Redis still holds an outdated value 30 s
+ * later.
  *
  * <p>{@code OldKeysTest} runs 80 seeds, and requires no more old keys than the control for each
  * pattern. For repeated saves and deletes before a commit together, it allows half as many, and a
@@ -55,7 +56,7 @@ final class OldKeys {
         .reduce(NONE, Count::plus);
   }
 
-  List<String> linesBeside(OldKeys control) {
+  List<String> comparisonLines(OldKeys control) {
     List<String> lines = new ArrayList<>();
     lines.add("Keys left old by plain deletes, in ordinary traffic with default settings:");
     lines.add("                         all    despite a miss");
@@ -66,7 +67,7 @@ final class OldKeys {
     return lines;
   }
 
-  String jsonBeside(OldKeys control) {
+  String comparisonJson(OldKeys control) {
     String row =
         "{\"rounds\":%d,\"paddock\":%d,\"control\":%d,\"paddockDespiteMiss\":%d,"
             + "\"controlDespiteMiss\":%d}";

@@ -35,7 +35,7 @@ class OutboxWorld extends FleetWorld {
   private final SimulatedOutboxTable table;
 
   /** The number of processes that use the cache. Any other process only relays its outbox rows. */
-  final int users;
+  final int cacheUsers;
 
   private long databaseUpNanos;
 
@@ -49,14 +49,14 @@ class OutboxWorld extends FleetWorld {
   OutboxWorld(Setup setup, boolean traced, Invariant staleness) {
     super(setup, traced);
     source = new Source(this, staleness);
-    users = random.nextInt(3) == 0 ? PROCESSES - 1 : PROCESSES;
+    cacheUsers = random.nextInt(3) == 0 ? PROCESSES - 1 : PROCESSES;
     long origin = Machine.WALL_START_MILLIS + random.nextLong(-3_600_000, 3_600_000);
     table =
-        new SimulatedOutboxTable(() -> origin + clockwork.now() / 1_000_000, this::isDatabaseDown);
+        new SimulatedOutboxTable(() -> origin + scheduler.now() / 1_000_000, this::isDatabaseDown);
   }
 
   private boolean isDatabaseDown() {
-    return clockwork.now() < databaseUpNanos;
+    return scheduler.now() < databaseUpNanos;
   }
 
   @Override
@@ -69,7 +69,7 @@ class OutboxWorld extends FleetWorld {
       return;
     }
     outboxes.put(pod, outbox);
-    pod.caches.add(source.build(pod, paddock.cache(pod.slot < users ? "c" : "other", codec)));
+    pod.caches.add(source.build(pod, paddock.cache(pod.slot < cacheUsers ? "c" : "other", codec)));
   }
 
   /** Returns the process's delivery route, or null to deliver rows as with plain JDBC. */
@@ -83,8 +83,8 @@ class OutboxWorld extends FleetWorld {
 
   /** Checks that no read is stale. It runs once all rows have had time to be delivered. */
   void checkFreshness() {
-    source.rows.forEach(row -> row.truth.returned(row.truth.begin()));
-    source.readAll(pods.subList(0, users));
+    source.rows.forEach(row -> row.oracle.onWriteSucceeded(row.oracle.begin()));
+    source.readAll(pods.subList(0, cacheUsers));
   }
 
   final SimulatedOutbox outbox(Pod pod) {
@@ -94,7 +94,7 @@ class OutboxWorld extends FleetWorld {
   @Override
   void perform(Pod pod, Step step) {
     // A process that started while the database was down has no cache yet.
-    if (pod.slot >= users || !outboxes.containsKey(pod)) {
+    if (pod.slot >= cacheUsers || !outboxes.containsKey(pod)) {
       return;
     }
     switch (step.kind()) {
@@ -125,40 +125,40 @@ class OutboxWorld extends FleetWorld {
             commit(pod, change, transaction);
           }
         },
-        draws.millis(1, random.nextInt(4) == 0 ? 3_000 : 20).toNanos());
+        choices.millis(1, random.nextInt(4) == 0 ? 3_000 : 20).toNanos());
   }
 
   private void commit(Pod pod, Source.Change change, SimulatedOutbox.Transaction transaction) {
     source.apply(change);
     transaction.commit();
-    committedNanos = clockwork.now();
+    committedNanos = scheduler.now();
     if (pods.contains(pod) && random.nextDouble() < 3 * plan.rate(Kind.CRASH_AFTER_COMMIT)) {
-      injected.merge(Kind.CRASH_AFTER_COMMIT, 1L, Long::sum);
+      faultCounts.merge(Kind.CRASH_AFTER_COMMIT, 1L, Long::sum);
       pod.trace(() -> "dies after committing " + change);
       kill(pod.slot);
       return;
     }
     CompletableFuture<Boolean> delivered = pod.call("deliver " + change, transaction.afterCommit());
     for (SourceRow row : change.rows()) {
-      Truth.Begun begun = row.truth.begin();
+      VersionOracle.WriteStart begun = row.oracle.begin();
       var unused =
           delivered.thenAccept(
               confirmed -> {
                 row.raiseOwnFloor(pod, begun, begun.version());
                 if (confirmed) {
-                  clockwork.after(
-                      lag(pod, change.byTag()).toNanos(), () -> row.truth.returned(begun));
+                  scheduler.after(
+                      lag(pod, change.byTag()).toNanos(), () -> row.oracle.onWriteSucceeded(begun));
                 }
               });
     }
   }
 
   @Override
-  void suffer(Step step) {
+  void injectFault(Step step) {
     if (step.kind() == Kind.DATABASE_DOWN) {
-      databaseUpNanos = Math.max(databaseUpNanos, clockwork.now() + step.spanMicros() * 1_000);
+      databaseUpNanos = Math.max(databaseUpNanos, scheduler.now() + step.spanMicros() * 1_000);
     }
-    super.suffer(step);
+    super.injectFault(step);
   }
 
   @Override
@@ -171,7 +171,7 @@ class OutboxWorld extends FleetWorld {
   }
 
   @Override
-  void forgot(int server, boolean rolledBack) {
+  void onDataLost(int server, boolean rolledBack) {
     if (rolledBack) {
       source.rows.forEach(SourceRow::redisRolledBack);
     }
@@ -180,13 +180,13 @@ class OutboxWorld extends FleetWorld {
   @Override
   void checkRecovery(long healedNanos) {
     long recovered = Math.max(healedNanos, Math.max(committedNanos, databaseUpNanos));
-    pause(RECOVERY.minusNanos(clockwork.now() - recovered));
+    pause(RECOVERY.minusNanos(scheduler.now() - recovered));
     checkFreshness();
-    if (!within(RETENTION.plus(RECOVERY), () -> table.size() == 0)) {
+    if (!runUntil(RETENTION.plus(RECOVERY), () -> table.size() == 0)) {
       violate(Invariant.I12, table.size() + " outbox rows outlive their retention");
     }
     for (Pod pod : pods) {
-      if (!within(RECOVERY, () -> outbox(pod).state().backlog() == 0)) {
+      if (!runUntil(RECOVERY, () -> outbox(pod).state().backlog() == 0)) {
         violate(Invariant.I18, pod.name + " reports a backlog for an empty table");
       }
       outbox(pod).close();

@@ -35,30 +35,30 @@ final class PermitShortages {
   private record Period(long from, long to) {}
 
   private final List<Period> periods = new ArrayList<>();
-  private final Set<String> wanting = new HashSet<>();
-  private long since = NEVER;
+  private final Set<String> clientsShortOfPermits = new HashSet<>();
+  private long shortageStart = NEVER;
 
   /** Records a {@code PERMITS} request and its reply. */
   void after(RedisRequest request, @Nullable Object reply, long now) {
-    int wanted = Integer.parseInt(Texts.arg(request, 0).split(" ", -1)[6]);
-    if (wanted > Integer.parseInt(Texts.words(reply).get(3))) {
-      wanting.add(request.client());
-      since = Math.min(since, now);
-    } else if (wanting.remove(request.client()) && wanting.isEmpty()) {
-      periods.add(new Period(since, now));
-      since = NEVER;
+    int wanted = Integer.parseInt(RedisText.arg(request, 0).split(" ", -1)[6]);
+    if (wanted > Integer.parseInt(RedisText.words(reply).get(3))) {
+      clientsShortOfPermits.add(request.client());
+      shortageStart = Math.min(shortageStart, now);
+    } else if (clientsShortOfPermits.remove(request.client()) && clientsShortOfPermits.isEmpty()) {
+      periods.add(new Period(shortageStart, now));
+      shortageStart = NEVER;
     }
   }
 
   /** Returns whether a load may have been queued for a permit at some time in the interval. */
-  boolean within(long from, long to) {
-    return since <= to + SLACK
+  boolean overlaps(long from, long to) {
+    return shortageStart <= to + SLACK
         || periods.stream().anyMatch(each -> each.from <= to + SLACK && each.to >= from - SLACK);
   }
 
   /** Returns the earliest time at which a load that starts now may have been queued. */
   long queuedSince(long now) {
-    long from = Math.min(since, now);
+    long from = Math.min(shortageStart, now);
     for (Period each : periods) {
       from = each.to >= now - SLACK ? Math.min(from, each.from) : from;
     }
@@ -66,7 +66,7 @@ final class PermitShortages {
   }
 
   /** Returns whether a call may have waited for a permit, or for a load that did. */
-  boolean mayHaveHeldUp(TrafficCall call) {
-    return call.missed != NEVER && within(call.missed, call.waitEnd());
+  boolean mayHaveDelayed(TrafficCall call) {
+    return call.missed != NEVER && overlaps(call.missed, call.waitEnd());
   }
 }

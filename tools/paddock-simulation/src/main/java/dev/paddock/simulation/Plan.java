@@ -20,7 +20,7 @@ record Plan(List<Step> steps) {
    * Generates 20 to 60 operations and a random subset of the faults. An operation that is listed
    * twice is chosen twice as often.
    */
-  static Plan draw(
+  static Plan generate(
       SplittableRandom random, Kind[] operations, Kind[] faults, int processes, int servers) {
     List<Step> steps = new ArrayList<>();
     long lengthMicros = 1_000L * random.nextInt(500, 8_000);
@@ -40,10 +40,10 @@ record Plan(List<Step> steps) {
       if (random.nextDouble() >= 0.15 + 0.35 * often) {
         continue;
       }
-      boolean rate = isRate(kind);
+      boolean rate = isContinuous(kind);
       int times = rate ? 1 : random.nextInt(1, 4);
       for (int i = 0; i < times; i++) {
-        boolean ofServer = isOfServer(kind);
+        boolean ofServer = affectsServer(kind);
         steps.add(
             new Step(
                 steps.size(),
@@ -64,7 +64,7 @@ record Plan(List<Step> steps) {
   }
 
   /** Returns whether a fault occurs at random throughout the run, rather than at a set time. */
-  static boolean isRate(Kind kind) {
+  static boolean isContinuous(Kind kind) {
     return switch (kind) {
       case SLOW,
           LOST_REQUEST,
@@ -81,7 +81,7 @@ record Plan(List<Step> steps) {
     };
   }
 
-  static boolean isOfServer(Kind kind) {
+  static boolean affectsServer(Kind kind) {
     return switch (kind) {
       case SERVER_STEP,
           SERVER_DOWN,
@@ -99,8 +99,8 @@ record Plan(List<Step> steps) {
   }
 
   /** Returns a copy of this plan with one more step. */
-  Plan with(long atMicros, Kind kind, int who, long amount, long spanMicros) {
-    Step added = new Step(steps.size(), atMicros, kind, who, amount, spanMicros);
+  Plan with(long atMicros, Kind kind, int target, long amount, long spanMicros) {
+    Step added = new Step(steps.size(), atMicros, kind, target, amount, spanMicros);
     return new Plan(
         Stream.concat(steps.stream(), Stream.of(added))
             .sorted(Comparator.comparingLong(Step::atMicros))

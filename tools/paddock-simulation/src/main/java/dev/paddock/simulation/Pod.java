@@ -85,7 +85,7 @@ final class Pod {
     RedisTransport raw = world.server().connect(client, world.networkEnvironment());
     connection = raw;
     StoreOptions options = new StoreOptions(Duration.ofSeconds(2), world.settings.commandTimeout);
-    RedisFillStore.openAsync(new Wire(machine, raw), machine, options)
+    RedisFillStore.openAsync(new ProcessConnection(machine, raw), machine, options)
         .whenComplete(
             (store, error) -> {
               if (store == null) {
@@ -112,7 +112,7 @@ final class Pod {
     trace(event::toString);
     if (event instanceof CacheEvent.OutageServed
         || (event instanceof CacheEvent.StoreFailed failed && READS.contains(failed.operation()))) {
-      degradedNanos = world.clockwork.now();
+      degradedNanos = world.scheduler.now();
     }
     if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
       failedPuts++;

@@ -17,28 +17,28 @@ final class Progress {
   static final long EVERY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** How long the JVM waits after Ctrl-C for the current runs and the report. */
-  private static final long FAREWELL_SECONDS = 30;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 30;
 
   private final long beginNanos = System.nanoTime();
   private final long limitNanos;
-  private final @Nullable PrintWriter to;
+  private final @Nullable PrintWriter out;
   private final AtomicLong nextNanos = new AtomicLong(EVERY_NANOS);
   private final CountDownLatch reported = new CountDownLatch(1);
   private volatile boolean interrupted;
 
   /** Starts the clock. Progress is not printed if the writer is null. */
-  Progress(long limitNanos, @Nullable PrintWriter to) {
+  Progress(long limitNanos, @Nullable PrintWriter out) {
     this.limitNanos = limitNanos;
-    this.to = to;
+    this.out = out;
   }
 
   /** Prints a progress line if one is due, and returns whether the simulation should stop. */
-  boolean isOver(LongSupplier worlds) {
+  boolean shouldStop(LongSupplier worlds) {
     long elapsed = System.nanoTime() - beginNanos;
     long next = nextNanos.get();
-    if (to != null && elapsed >= next && nextNanos.compareAndSet(next, elapsed + EVERY_NANOS)) {
-      to.println(line(worlds.getAsLong(), elapsed));
-      to.flush();
+    if (out != null && elapsed >= next && nextNanos.compareAndSet(next, elapsed + EVERY_NANOS)) {
+      out.println(line(worlds.getAsLong(), elapsed));
+      out.flush();
     }
     return interrupted || elapsed >= limitNanos;
   }
@@ -67,14 +67,14 @@ final class Progress {
   }
 
   /** Installs a shutdown hook that stops the simulation and waits for its report. */
-  Thread hook() {
+  Thread installShutdownHook() {
     Thread hook =
         new Thread(
             () -> {
               interrupt();
               try {
                 // After this timeout, the JVM exits without a report.
-                boolean unused = reported.await(FAREWELL_SECONDS, TimeUnit.SECONDS);
+                boolean unused = reported.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
@@ -85,7 +85,7 @@ final class Progress {
   }
 
   /** Lets the JVM exit, now that the report has been printed. */
-  void reported(Thread hook) {
+  void onReportPrinted(Thread hook) {
     reported.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * deletes, and records it on each {@link TrafficCall} for the other checks.
  */
 final class ReceiptRules {
-  private static final int MOST_CONFIRMING_LOADS = 3;
+  private static final int MAX_CONFIRMING_LOADS = 3;
 
   /**
    * The minimum time for which the lease record of a load that stored nothing acts as a receipt.
@@ -34,20 +34,20 @@ final class ReceiptRules {
    *
    * @param confirmable whether the key had no value, and was below the limit on confirming loads
    */
-  private record Circumstances(
+  private record StateAtRequest(
       boolean confirmable,
       boolean inDoubt,
       boolean followsDelete,
-      boolean guarded,
+      boolean detectsDeletes,
       int confirmingLoads) {}
 
-  final Notices notices;
+  final DoubtTracker doubts;
   private final TrafficWorld world;
   private final String key;
   private final ConfirmLoads setting;
 
   /** The key's state at each lease request, by owner and epoch. */
-  private final Map<String, Circumstances> asked = new HashMap<>();
+  private final Map<String, StateAtRequest> requests = new HashMap<>();
 
   private long receiptEnds;
   private boolean deleted;
@@ -59,10 +59,10 @@ final class ReceiptRules {
     this.world = world;
     this.key = key;
     this.setting = world.shape.confirmLoads;
-    this.notices = new Notices(world.history, setting);
+    this.doubts = new DoubtTracker(world.history, setting);
   }
 
-  void evicted() {
+  void onEvicted() {
     receiptEnds = 0;
     deleted = false;
     unconfirmed = false;
@@ -79,48 +79,48 @@ final class ReceiptRules {
   }
 
   void after(RedisRequest request, @Nullable Object reply) {
-    switch (Texts.name(request)) {
-      case "GET_OR_ACQUIRE" -> asked(request, Texts.words(reply));
-      case "ADOPTED_FILL" -> offered(request);
-      case "RELEASE" -> receiptEnds = Math.min(receiptEnds, world.clockwork.now() + GRACE_NANOS);
+    switch (RedisText.name(request)) {
+      case "GET_OR_ACQUIRE" -> onLeaseRequest(request, RedisText.words(reply));
+      case "ADOPTED_FILL" -> onFill(request);
+      case "RELEASE" -> receiptEnds = Math.min(receiptEnds, world.scheduler.now() + GRACE_NANOS);
       default -> {}
     }
   }
 
-  private void asked(RedisRequest request, List<String> reply) {
+  private void onLeaseRequest(RedisRequest request, List<String> reply) {
     confirmingLoads = hadRecord ? confirmingLoads : 0;
     boolean missing = world.valueAt(key) == null;
-    boolean capped = missing && confirmingLoads >= MOST_CONFIRMING_LOADS;
+    boolean capped = missing && confirmingLoads >= MAX_CONFIRMING_LOADS;
     int process = World.slot(request.client());
-    long now = world.clockwork.now();
+    long now = world.scheduler.now();
     boolean followsDelete = reply.get(6).endsWith("D");
     if (deleted && (followsDelete || reply.get(6).endsWith("X"))) {
-      notices.add(process, now);
+      doubts.add(process, now);
     }
-    boolean inDoubt = notices.isInDoubt(process, now);
-    asked.put(
-        Texts.arg(request, 0).substring(0, 33) + reply.get(3),
-        new Circumstances(
+    boolean inDoubt = doubts.isInDoubt(process, now);
+    requests.put(
+        RedisText.arg(request, 0).substring(0, 33) + reply.get(3),
+        new StateAtRequest(
             missing && !capped,
             inDoubt,
             followsDelete,
             !capped && (inDoubt || (setting == ConfirmLoads.AUTO && now < receiptEnds)),
             missing ? confirmingLoads : 0));
     // A transaction that needs its own load replaces a value that has been stored since its miss.
-    boolean replaces = world.shape.updates && Texts.arg(request, 4).equals("REPLACE_BROKEN");
+    boolean replaces = world.shape.updates && RedisText.arg(request, 4).equals("REPLACE_BROKEN");
     if (reply.get(0).equals("GRANTED") && !missing && (!replaces || reply.get(6).endsWith("C"))) {
-      confirmingLoads += confirmingLoads < MOST_CONFIRMING_LOADS ? 1 : 0;
+      confirmingLoads += confirmingLoads < MAX_CONFIRMING_LOADS ? 1 : 0;
       if (!unconfirmed) {
         world.violate(Invariant.I35, "a load was granted beside " + world.valueAt(key));
       }
     }
   }
 
-  private void checkConfirmation(TrafficCall load, Circumstances then) {
+  private void checkConfirmation(TrafficCall load, StateAtRequest then) {
     // The key may come into doubt during the load.
     boolean allowed =
         (then.confirmable || load.mayWrite())
-            && notices.mayBeInDoubt(load.arrival.process(), load.missed, world.clockwork.now());
+            && doubts.mayBeInDoubt(load.arrival.process(), load.missed, world.scheduler.now());
     if (load.unconfirmed && !allowed) {
       world.violate(Invariant.I35, "the value of " + load + " was left unconfirmed for no reason");
     } else if (!load.unconfirmed && then.confirmable && then.inDoubt) {
@@ -128,16 +128,16 @@ final class ReceiptRules {
     }
   }
 
-  private void offered(RedisRequest request) {
-    TrafficCall load = world.history.loadOf(Texts.arg(request, 1));
-    Circumstances then = asked.get(Texts.arg(request, 0).substring(0, 49));
+  private void onFill(RedisRequest request) {
+    TrafficCall load = world.history.loadOf(RedisText.arg(request, 1));
+    StateAtRequest then = requests.get(RedisText.arg(request, 0).substring(0, 49));
     if (load == null || then == null) {
       return;
     }
-    load.guarded = then.guarded;
-    load.unconfirmed = request.args().size() > 4 && Texts.arg(request, 4).startsWith("U");
+    load.detectsDeletes = then.detectsDeletes;
+    load.unconfirmed = request.args().size() > 4 && RedisText.arg(request, 4).startsWith("U");
     load.followsDelete = then.followsDelete;
-    if (world.history.isCalm(load.loadStart)) {
+    if (world.history.isFaultFree(load.loadStart)) {
       checkConfirmation(load, then);
     }
     // Check the stored value, because all loads with one sequence number get the reply STORED.
@@ -148,7 +148,7 @@ final class ReceiptRules {
       if (!unconfirmed) {
         // Once reached, the limit on confirming loads also applies after the next delete.
         confirmingLoads =
-            then.confirmingLoads == MOST_CONFIRMING_LOADS ? MOST_CONFIRMING_LOADS + 1 : 0;
+            then.confirmingLoads == MAX_CONFIRMING_LOADS ? MAX_CONFIRMING_LOADS + 1 : 0;
       }
     }
   }

@@ -26,11 +26,11 @@ final class RefreshRules {
       @Nullable Object reply,
       @Nullable KeyState before,
       @Nullable KeyState after) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     long now = world.server().clockMillis();
     if (name.equals("GET_OR_ACQUIRE")
         && before != null
-        && Texts.words(reply).get(0).equals("STALE_GRANTED")) {
+        && RedisText.words(reply).get(0).equals("STALE_GRANTED")) {
       expiries.put(owner(request), now + before.ttlMillis());
       if (before.ttlMillis() > world.longestWindowMillis() + 3) {
         world.violate(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
@@ -47,6 +47,6 @@ final class RefreshRules {
   }
 
   private static String owner(RedisRequest request) {
-    return Texts.arg(request, 0).substring(0, 32);
+    return RedisText.arg(request, 0).substring(0, 32);
   }
 }

@@ -24,12 +24,12 @@ final class SavePlans {
 
   private SavePlans() {}
 
-  static Plan draw(TrafficShape shape, SplittableRandom random) {
-    return shape.ordinary ? rounds(shape, random) : amidTraffic(shape, random);
+  static Plan generate(TrafficShape shape, SplittableRandom random) {
+    return shape.ordinary ? ordinaryTraffic(shape, random) : randomTraffic(shape, random);
   }
 
   /** Plans ordinary traffic: once a minute, each cached row is saved during a stream of calls. */
-  private static Plan rounds(TrafficShape shape, SplittableRandom random) {
+  private static Plan ordinaryTraffic(TrafficShape shape, SplittableRandom random) {
     Plan plan = new Plan(List.of());
     long span = 3 * SECOND + 2_000L * shape.medianMillis;
     for (int round = 0; round < ROUNDS; round++) {
@@ -44,12 +44,12 @@ final class SavePlans {
   }
 
   /** Adds saves to a {@code traffic} plan. Half of them coincide with a herd of callers. */
-  private static Plan amidTraffic(TrafficShape shape, SplittableRandom random) {
+  private static Plan randomTraffic(TrafficShape shape, SplittableRandom random) {
     Plan plan = shape.plan(random);
     long length = plan.steps().get(plan.steps().size() - 1).atMicros();
     for (int i = random.nextInt(2, 12); i > 0; i--) {
       long at = random.nextLong(length);
-      plan = plan.with(at, Kind.SAVE, 0, shape.drawKey(random), 0);
+      plan = plan.with(at, Kind.SAVE, 0, shape.randomKey(random), 0);
       if (random.nextBoolean()) {
         plan = plan.with(at, Kind.GET_MANY, 0, random.nextInt(500), 0);
       }

@@ -30,16 +30,16 @@ final class SharingRules {
 
   private final TrafficWorld world;
   private final TrafficHistory history;
-  private final TrafficHistory.OfKey key;
+  private final TrafficHistory.KeyHistory key;
 
-  SharingRules(TrafficWorld world, TrafficHistory.OfKey key) {
+  SharingRules(TrafficWorld world, TrafficHistory.KeyHistory key) {
     this.world = world;
     this.history = world.history;
     this.key = key;
   }
 
   void checkAnswers() {
-    key.calls().stream().filter(TrafficCall::stayed).forEach(this::checkAnswer);
+    key.calls().stream().filter(TrafficCall::awaitedResult).forEach(this::checkAnswer);
   }
 
   void check() {
@@ -52,7 +52,7 @@ final class SharingRules {
   }
 
   private void checkAnswer(TrafficCall call) {
-    if (call.loads()) {
+    if (call.ranLoad()) {
       if (!Objects.equals(call.answer, call.outcome)) {
         world.violate(Invariant.I25, call + " got " + call.answer + ", not its own outcome");
       }
@@ -68,19 +68,19 @@ final class SharingRules {
             .findAny()
             .orElse(null);
     if (from != null && from.ending == Ending.TIMED_OUT) {
-      checkPassedOn(call, from);
+      checkSharedFailure(call, from);
     } else if (from == null
         || from.ending != Ending.VALUE
         || from.released > call.answered
-        || !from.isOfTenant(call)) {
+        || !from.sharesTenant(call)) {
       world.violate(Invariant.I25, call + " got " + call.answer + " from " + from);
     } else if (!world.shape.tenants
-        && history.isCalm(call.answered)
+        && history.isFaultFree(call.answered)
         && key.isOutdated(from, call.start - 1)) {
       world.violate(Invariant.I9, call + " got the outdated " + call.answer);
-    } else if (from.guarded
+    } else if (from.detectsDeletes
         && call.missed != TrafficCall.NEVER
-        && history.isCalm(call.answered)
+        && history.isFaultFree(call.answered)
         && !key.isRevoked(from.released, call.answered)
         && key.isDeleted(from.loadStart, call.start - 1)) {
       world.violate(Invariant.I34, call + " got " + call.answer + ", which a delete has outdated");
@@ -92,14 +92,14 @@ final class SharingRules {
    */
   private void checkShared(TrafficCall call) {
     List<TrafficCall> here =
-        key.others(call, call.missed, call.loadStart).filter(call::isNear).toList();
-    if (history.answers
+        key.otherLoads(call, call.missed, call.loadStart).filter(call::sharesProcess).toList();
+    if (history.redisAlwaysAnswered
         && !world.shape.tenants
         && here.size() == 1
         && here.get(0).ending == Ending.VALUE
         && here.get(0).loadStart > call.missed
         && here.get(0).released < call.loadStart
-        && key.others(call, 0, call.loadStart).noneMatch(TrafficCall::isInVain)
+        && key.otherLoads(call, 0, call.loadStart).noneMatch(TrafficCall::yieldedNoValue)
         && here.get(0).transaction == null
         && !mayHaveAskedBeforeEnd(call, here.get(0))) {
       world.violate(Invariant.I25, call + " loaded instead of sharing " + here.get(0).outcome);
@@ -108,103 +108,107 @@ final class SharingRules {
 
   /** Returns whether the call may have replaced an invalidated or overdue load just as it ended. */
   private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
-    return history.isCalm(call.loadStart)
+    return history.isFaultFree(call.loadStart)
         && call.loadStart - load.released <= SLACK
         && (key.isInvalidated(load, call.loadStart) || WaitingRules.mayHedge(call, load));
   }
 
-  private void checkPassedOn(TrafficCall call, TrafficCall from) {
+  private void checkSharedFailure(TrafficCall call, TrafficCall from) {
     // During a Redis fault, loads may queue without a shortage being recorded.
     boolean queued =
-        world.shortages.mayHaveHeldUp(call)
-            || (world.limit != null && !history.isCalm(call.answered));
+        world.shortages.mayHaveDelayed(call)
+            || (world.limit != null && !history.isFaultFree(call.answered));
     // A caller may leave the queue just as another load ends.
-    List<TrafficCall> row = timeoutsInARow(call, call.answered - (queued ? SLACK : 0), false);
+    List<TrafficCall> streak = timeoutStreak(call, call.answered - (queued ? SLACK : 0), false);
     Invariant invariant = queued ? Invariant.I47 : Invariant.I28;
-    if (world.shape.tenants || !from.isNear(call) || from.arrival.user() != call.arrival.user()) {
+    if (world.shape.tenants
+        || !from.sharesProcess(call)
+        || from.arrival.user() != call.arrival.user()) {
       world.violate(invariant, call + " got the failure of another caller, " + from);
     } else if (call.transaction != null && from.transaction == null) {
       world.violate(invariant, call + " has a connection, but got the failure of " + from);
     } else if (!queued
-        && !isOverload(row)
-        && !isOverload(timeoutsInARow(call, call.answered - 1, false))) {
-      world.violate(Invariant.I28, call + " got a failure after " + row.size() + " timeouts");
-    } else if (!row.isEmpty() && from.loadEnd < row.get(row.size() - 1).loadEnd - SLACK) {
+        && !isOverload(streak)
+        && !isOverload(timeoutStreak(call, call.answered - 1, false))) {
+      world.violate(Invariant.I28, call + " got a failure after " + streak.size() + " timeouts");
+    } else if (!streak.isEmpty() && from.loadEnd < streak.get(streak.size() - 1).loadEnd - SLACK) {
       world.violate(invariant, call + " got the failure of " + from + ", not the latest");
     }
   }
 
-  private static boolean isOverload(List<TrafficCall> row) {
-    return row.size() >= OVERLOAD_LOADS
-        && row.get(row.size() - 1).loadEnd - row.get(0).loadEnd >= 2 * SECOND;
+  private static boolean isOverload(List<TrafficCall> streak) {
+    return streak.size() >= OVERLOAD_LOADS
+        && streak.get(streak.size() - 1).loadEnd - streak.get(0).loadEnd >= 2 * SECOND;
   }
 
   /** Returns whether the call's process may consider the source overloaded at that time. */
   boolean mayBeOverloaded(TrafficCall call, long time) {
-    return !world.shape.tenants && isOverload(timeoutsInARow(call, time, false));
+    return !world.shape.tenants && isOverload(timeoutStreak(call, time, false));
   }
 
   /**
    * Returns the latest consecutive timeouts in a call's process. Another outcome or a long pause
    * ends the streak.
    *
-   * @param surely whether events that the process may not have noticed also end the streak
+   * @param strict whether events that the process may not have noticed also end the streak
    */
-  private List<TrafficCall> timeoutsInARow(TrafficCall call, long time, boolean surely) {
-    List<TrafficCall> row = new ArrayList<>();
+  private List<TrafficCall> timeoutStreak(TrafficCall call, long time, boolean strict) {
+    List<TrafficCall> streak = new ArrayList<>();
     long until = time;
     for (int i = key.loads().size() - 1; i >= 0; i--) {
       TrafficCall load = key.loads().get(i);
-      if (load.released > time || load.ending == Ending.LEFT || !(surely || load.isNear(call))) {
+      if (load.released > time
+          || load.ending == Ending.CANCELLED
+          || !(strict || load.sharesProcess(call))) {
         continue;
       }
       if (load.ending != Ending.TIMED_OUT) {
         // Other processes learn of this outcome after a short delay.
-        row.removeIf(timeout -> surely && timeout.loadEnd <= load.released + SLACK);
+        streak.removeIf(timeout -> strict && timeout.loadEnd <= load.released + SLACK);
         break;
       }
-      if (load.isNear(call)) {
-        if (lapses(load, until, surely)) {
+      if (load.sharesProcess(call)) {
+        if (endsStreak(load, until, strict)) {
           break;
         }
-        row.add(0, load);
+        streak.add(0, load);
         until = load.loadEnd;
       }
     }
-    return row;
+    return streak;
   }
 
   /** Returns whether a hit, or ten load times without a call, ended the streak after a timeout. */
-  private boolean lapses(TrafficCall timeout, long until, boolean surely) {
+  private boolean endsStreak(TrafficCall timeout, long until, boolean strict) {
     long last = timeout.loadEnd;
-    long limit = 10 * timeout.loadNanos() + (surely ? -SLACK : SLACK);
+    long limit = 10 * timeout.loadNanos() + (strict ? -SLACK : SLACK);
     for (TrafficCall call : key.calls()) {
-      if (!call.isNear(timeout) || call.start > until || call.answered <= timeout.loadEnd) {
+      if (!call.sharesProcess(timeout) || call.start > until || call.answered <= timeout.loadEnd) {
         continue;
       }
       boolean hit =
-          (surely ? !call.loads() : call.missed == TrafficCall.NEVER)
+          (strict ? !call.ranLoad() : call.missed == TrafficCall.NEVER)
               && call.answer instanceof String
               && call.answered < until;
       if (hit || call.start - last > limit) {
         return true;
       }
-      last = Math.max(last, surely ? call.start : call.answered);
+      last = Math.max(last, strict ? call.start : call.answered);
     }
     return until - last > limit;
   }
 
   /** Returns whether the source was overloaded, so that this load could only run with the lease. */
   private boolean needsLease(TrafficCall load) {
-    if (world.shape.tenants || world.shape.perUser || !history.isCalm(load.loadStart)) {
+    if (world.shape.tenants || world.shape.perUser || !history.isFaultFree(load.loadStart)) {
       return false;
     }
-    List<TrafficCall> row = timeoutsInARow(load, load.loadStart, true);
-    return isOverload(row.stream().filter(each -> each.loadEnd < load.missed).toList())
-        && !cannotShare(load, row.get(row.size() - 1))
-        && !mayHaveMetCommit(load)
+    List<TrafficCall> streak = timeoutStreak(load, load.loadStart, true);
+    return isOverload(streak.stream().filter(each -> each.loadEnd < load.missed).toList())
+        && !cannotShare(load, streak.get(streak.size() - 1))
+        && !mayHaveSkippedCommitWait(load)
         && key.calls().stream()
-            .noneMatch(call -> call.isNear(load) && hasLostTwoLoads(call, load.loadStart));
+            .noneMatch(call -> call.sharesProcess(load) && hasLostTwoLoads(call, load.loadStart));
   }
 
   /** Returns whether a waiter that holds a connection saw a load without one time out. */
@@ -220,9 +224,9 @@ final class SharingRules {
   }
 
   /** Returns whether a transaction with deferred puts may have declined to wait for a commit. */
-  private boolean mayHaveMetCommit(TrafficCall call) {
-    return call.holdsPuts
-        && key.others(call, call.loadStart - SLACK, call.loadStart)
+  private boolean mayHaveSkippedCommitWait(TrafficCall call) {
+    return call.hasDeferredPuts
+        && key.otherLoads(call, call.loadStart - SLACK, call.loadStart)
             .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
   }
 
@@ -231,12 +235,13 @@ final class SharingRules {
    */
   private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
-        && key.others(waiter, waiter.missed, time).filter(load -> isLost(load, time)).count() >= 2;
+        && key.otherLoads(waiter, waiter.missed, time).filter(load -> isLost(load, time)).count()
+            >= 2;
   }
 
   /** Returns whether a load lost its lease by cancellation, invalidation or an overdue commit. */
   private boolean isLost(TrafficCall load, long time) {
-    return load.ending == Ending.LEFT
+    return load.ending == Ending.CANCELLED
         || key.isInvalidated(load, time)
         || Math.min(load.released, time) - load.loadEnd >= COMMIT_WAIT;
   }

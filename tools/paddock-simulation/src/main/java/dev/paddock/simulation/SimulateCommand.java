@@ -37,10 +37,10 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
   private static final int SHRINK_TRIES = 2_000;
   private static final int DEFAULT_MINUTES = 1;
-  private static final int MINUTES_MAX = 100_000;
+  private static final int MAX_MINUTES = 100_000;
 
   /** The exit code after Ctrl-C, which by convention is 128 plus the number of SIGINT. */
-  private static final int INTERRUPTED = 130;
+  private static final int EXIT_INTERRUPTED = 130;
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -130,7 +130,7 @@ public final class SimulateCommand implements Callable<Integer> {
             });
   }
 
-  private ParameterException wrong(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(requireNonNull(spec).commandLine(), message);
   }
 
@@ -146,17 +146,18 @@ public final class SimulateCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     List<Worlds> kinds = kinds();
     if (threads < 1) {
-      throw wrong("--threads must be at least 1, is " + threads);
+      throw usageError("--threads must be at least 1, is " + threads);
     }
     if (seed != null && (seeds != null || minutes != null || first != null || mutations)) {
-      throw wrong("--seed cannot be combined with --seeds, --minutes, --first or --mutations");
+      throw usageError("--seed cannot be combined with --seeds, --minutes, --first or --mutations");
     }
     if (mutations) {
       if (seeds != null || minutes != null || first != null || world != null) {
-        throw wrong("--mutations cannot be combined with --seeds, --minutes, --first or --world");
+        throw usageError(
+            "--mutations cannot be combined with --seeds, --minutes, --first or --world");
       }
       if (mutation != null && Mutation.all().stream().noneMatch(m -> m.name().equals(mutation))) {
-        throw wrong(
+        throw usageError(
             "unknown mutation \""
                 + mutation
                 + "\"; choose from "
@@ -165,13 +166,13 @@ public final class SimulateCommand implements Callable<Integer> {
       return new MutationTable(home, out(), json).run(mutation, threads);
     }
     if (mutation != null) {
-      throw wrong("--mutation requires --mutations");
+      throw usageError("--mutation requires --mutations");
     }
     if (seed != null) {
       return replay(kinds, seed);
     }
     if (keep != null) {
-      throw wrong("--keep requires --seed");
+      throw usageError("--keep requires --seed");
     }
     return search(kinds);
   }
@@ -181,11 +182,11 @@ public final class SimulateCommand implements Callable<Integer> {
       return List.of(Worlds.values());
     }
     for (Worlds kind : Worlds.values()) {
-      if (kind.shown().equals(world)) {
+      if (kind.label().equals(world)) {
         return List.of(kind);
       }
     }
-    throw wrong(
+    throw usageError(
         "unknown world \"" + world + "\"; choose from " + String.join(", ", Worlds.names()));
   }
 
@@ -204,9 +205,11 @@ public final class SimulateCommand implements Callable<Integer> {
               report(
                   1,
                   0,
-                  run.injected,
+                  run.faultCounts,
                   traffic,
-                  violation == null ? List.of() : List.of(new Found(kind, seed, keep, violation)),
+                  violation == null
+                      ? List.of()
+                      : List.of(new FailedRun(kind, seed, keep, violation)),
                   seed));
       out().flush();
       return violation == null ? 0 : 1;
@@ -218,8 +221,8 @@ public final class SimulateCommand implements Callable<Integer> {
     out()
         .println(
             violation == null
-                ? "World " + kind.shown() + ", seed " + seed + ": all invariants hold."
-                : "World " + kind.shown() + ", seed " + seed + ": " + violation);
+                ? "World " + kind.label() + ", seed " + seed + ": all invariants hold."
+                : "World " + kind.label() + ", seed " + seed + ": " + violation);
     out().flush();
     return violation == null ? 0 : 1;
   }
@@ -228,10 +231,10 @@ public final class SimulateCommand implements Callable<Integer> {
     if (keep == null) {
       return;
     }
-    int steps = kind.make(seed, plan -> plan, false).plan.steps().size();
+    int steps = kind.create(seed, plan -> plan, false).plan.steps().size();
     for (int number : keep) {
       if (number < 0 || number >= steps) {
-        throw wrong(
+        throw usageError(
             "--keep: the plan of this world has the steps 0 to " + (steps - 1) + ", not " + number);
       }
     }
@@ -239,23 +242,23 @@ public final class SimulateCommand implements Callable<Integer> {
 
   private int search(List<Worlds> kinds) {
     if (seeds != null && seeds < 1) {
-      throw wrong("--seeds must be at least 1, is " + seeds);
+      throw usageError("--seeds must be at least 1, is " + seeds);
     }
-    if (minutes != null && !(minutes.signum() > 0 && minutes.doubleValue() <= MINUTES_MAX)) {
-      throw wrong(
+    if (minutes != null && !(minutes.signum() > 0 && minutes.doubleValue() <= MAX_MINUTES)) {
+      throw usageError(
           "--minutes must be more than 0 and at most "
-              + MINUTES_MAX
+              + MAX_MINUTES
               + ", is "
               + minutes.doubleValue());
     }
     double limit =
-        minutes != null ? minutes.doubleValue() : seeds != null ? MINUTES_MAX : DEFAULT_MINUTES;
+        minutes != null ? minutes.doubleValue() : seeds != null ? MAX_MINUTES : DEFAULT_MINUTES;
     long from = first != null ? first : new SplittableRandom().nextLong(1L << 40);
     if (!json) {
       out()
           .println(
               "Worlds of "
-                  + kinds.stream().map(Worlds::shown).collect(Collectors.joining(", "))
+                  + kinds.stream().map(Worlds::label).collect(Collectors.joining(", "))
                   + " from seed "
                   + from
                   + " on, "
@@ -264,11 +267,11 @@ public final class SimulateCommand implements Callable<Integer> {
       out().flush();
     }
     Progress progress = new Progress((long) (limit * 60e9), json ? null : err());
-    Thread hook = progress.hook();
+    Thread hook = progress.installShutdownHook();
     try {
       return search(kinds, from, progress);
     } finally {
-      progress.reported(hook);
+      progress.onReportPrinted(hook);
     }
   }
 
@@ -278,10 +281,10 @@ public final class SimulateCommand implements Callable<Integer> {
         from,
         seeds != null ? seeds : Long.MAX_VALUE / 2,
         threads,
-        () -> progress.isOver(simulator::worlds));
+        () -> progress.shouldStop(simulator::runCount));
     double seconds = progress.seconds();
-    List<Found> found = new ArrayList<>();
-    for (Found each : simulator.found()) {
+    List<FailedRun> found = new ArrayList<>();
+    for (FailedRun each : simulator.failures()) {
       // Skip the slow shrinking after Ctrl-C. The full plan reproduces the violation too.
       found.add(progress.isInterrupted() ? each : Simulator.shrink(each, SHRINK_TRIES));
     }
@@ -289,9 +292,9 @@ public final class SimulateCommand implements Callable<Integer> {
       out()
           .println(
               report(
-                  simulator.worlds(),
+                  simulator.runCount(),
                   seconds,
-                  simulator.injected(),
+                  simulator.faultCounts(),
                   simulator.traffic(),
                   found,
                   from));
@@ -299,23 +302,24 @@ public final class SimulateCommand implements Callable<Integer> {
       print(simulator, seconds, found, progress.isInterrupted());
     }
     out().flush();
-    return progress.isInterrupted() ? INTERRUPTED : found.isEmpty() ? 0 : 1;
+    return progress.isInterrupted() ? EXIT_INTERRUPTED : found.isEmpty() ? 0 : 1;
   }
 
-  private void print(Simulator simulator, double seconds, List<Found> found, boolean interrupted) {
-    out().println(Progress.line(simulator.worlds(), (long) (seconds * 1e9)) + "; faults:");
+  private void print(
+      Simulator simulator, double seconds, List<FailedRun> found, boolean interrupted) {
+    out().println(Progress.line(simulator.runCount(), (long) (seconds * 1e9)) + "; faults:");
     simulator
-        .injected()
+        .faultCounts()
         .forEach(
-            (kind, times) -> out().printf(Locale.ROOT, "  %-14s %,12d%n", kind.shown(), times));
+            (kind, times) -> out().printf(Locale.ROOT, "  %-14s %,12d%n", kind.label(), times));
     print(simulator.traffic());
     if (found.isEmpty()) {
       out().println("All invariants held." + (interrupted ? " Interrupted." : ""));
     }
-    for (Found each : found) {
+    for (FailedRun each : found) {
       out().println();
       out().println(each.violation());
-      out().println("  seed " + each.seed() + " of the world " + each.world().shown());
+      out().println("  seed " + each.seed() + " of the world " + each.world().label());
       out().println("  " + each.command());
       out().println("  To keep it as a test, add this row to a table in SimulationTest:");
       out().println("    " + each.testRow());
@@ -332,9 +336,9 @@ public final class SimulateCommand implements Callable<Integer> {
   static String report(
       long worlds,
       double seconds,
-      Map<Kind, Long> injected,
+      Map<Kind, Long> faultCounts,
       TrafficReport traffic,
-      List<Found> found,
+      List<FailedRun> found,
       long from) {
     StringBuilder text = new StringBuilder();
     text.append("{\"seeds\":").append(worlds);
@@ -342,8 +346,8 @@ public final class SimulateCommand implements Callable<Integer> {
     text.append(",\"secondsElapsed\":").append(String.format(Locale.ROOT, "%.3f", seconds));
     text.append(",\"faultsInjected\":{");
     text.append(
-        injected.entrySet().stream()
-            .map(entry -> quoted(entry.getKey().shown()) + ":" + entry.getValue())
+        faultCounts.entrySet().stream()
+            .map(entry -> quoted(entry.getKey().label()) + ":" + entry.getValue())
             .collect(Collectors.joining(",")));
     text.append(traffic.isEmpty() ? "}" : "},\"traffic\":" + traffic.json());
     text.append(",\"violations\":[");
@@ -354,11 +358,11 @@ public final class SimulateCommand implements Callable<Integer> {
                     "{\"invariant\":"
                         + quoted(each.violation().invariant().name())
                         + ",\"world\":"
-                        + quoted(each.world().shown())
+                        + quoted(each.world().label())
                         + ",\"seed\":"
                         + each.seed()
                         + ",\"what\":"
-                        + quoted(each.violation().what())
+                        + quoted(each.violation().description())
                         + ",\"replay\":"
                         + quoted(each.command())
                         + "}")

@@ -40,12 +40,12 @@ record SimulatedKey(
 
   @Override
   public boolean storesAtCommit() {
-    return transaction != null && transaction.script.defersPuts();
+    return transaction != null && transaction.behavior.defersPuts();
   }
 
   @Override
   public void onRollback(Runnable step) {
-    if (transaction != null && transaction.script.mayWrite()) {
+    if (transaction != null && transaction.behavior.mayWrite()) {
       transaction.rollbackSteps.put(id, step);
     }
   }

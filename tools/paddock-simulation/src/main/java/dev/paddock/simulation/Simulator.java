@@ -30,21 +30,21 @@ final class Simulator {
 
   private final List<Worlds> kinds;
   private final ReentrantLock lock = new ReentrantLock();
-  private final List<Found> found = new ArrayList<>();
-  private final Map<Kind, Long> injected = new EnumMap<>(Kind.class);
+  private final List<FailedRun> found = new ArrayList<>();
+  private final Map<Kind, Long> faultCounts = new EnumMap<>(Kind.class);
   private final TrafficReport traffic = new TrafficReport();
-  private final AtomicLong worlds = new AtomicLong();
+  private final AtomicLong runCount = new AtomicLong();
 
   Simulator(List<Worlds> kinds) {
     this.kinds = List.copyOf(kinds);
   }
 
   static World run(Worlds kind, long seed, @Nullable Set<Integer> keep, boolean traced) {
-    return run(kind.make(seed, plan -> keep == null ? plan : plan.keep(keep), traced));
+    return run(kind.create(seed, plan -> keep == null ? plan : plan.keep(keep), traced));
   }
 
   static World run(World world) {
-    world.runCaught();
+    world.runCatching();
     return world;
   }
 
@@ -90,19 +90,19 @@ final class Simulator {
     Map<Kind, Long> own = new EnumMap<>(Kind.class);
     while (true) {
       long index = next.getAndIncrement();
-      if (index >= count || timeIsOver.getAsBoolean() || hasFound()) {
+      if (index >= count || timeIsOver.getAsBoolean() || hasFailure()) {
         break;
       }
       long seed = first + index;
       Worlds kind = kindOf(seed);
       World world = run(kind, seed, null, false);
-      worlds.incrementAndGet();
-      world.injected.forEach((fault, times) -> own.merge(fault, times, Long::sum));
+      runCount.incrementAndGet();
+      world.faultCounts.forEach((fault, times) -> own.merge(fault, times, Long::sum));
       Violation violation = world.violation();
       if (violation != null) {
         lock.lock();
         try {
-          found.add(new Found(kind, seed, null, violation));
+          found.add(new FailedRun(kind, seed, null, violation));
         } finally {
           lock.unlock();
         }
@@ -112,7 +112,7 @@ final class Simulator {
     }
     lock.lock();
     try {
-      own.forEach((fault, times) -> injected.merge(fault, times, Long::sum));
+      own.forEach((fault, times) -> faultCounts.merge(fault, times, Long::sum));
     } finally {
       lock.unlock();
     }
@@ -131,7 +131,7 @@ final class Simulator {
     return traffic;
   }
 
-  private boolean hasFound() {
+  private boolean hasFailure() {
     lock.lock();
     try {
       return !found.isEmpty();
@@ -140,31 +140,31 @@ final class Simulator {
     }
   }
 
-  List<Found> found() {
+  List<FailedRun> failures() {
     return found;
   }
 
-  long worlds() {
-    return worlds.get();
+  long runCount() {
+    return runCount.get();
   }
 
-  Map<Kind, Long> injected() {
-    return injected;
+  Map<Kind, Long> faultCounts() {
+    return faultCounts;
   }
 
   /**
    * Shrinks a failing plan. Removes halves, quarters and so on, as long as the same invariant is
    * still violated (a simplified form of Zeller's delta debugging, 2002).
    */
-  static Found shrink(Found from, int triesMax) {
-    World whole = from.world().make(from.seed(), plan -> plan, false);
+  static FailedRun shrink(FailedRun from, int maxRuns) {
+    World whole = from.world().create(from.seed(), plan -> plan, false);
     List<Integer> keep = new ArrayList<>(whole.plan.steps().stream().map(Step::number).toList());
     Violation violation = from.violation();
     int tries = 0;
     int size = Math.max(1, keep.size() / 2);
-    while (tries < triesMax) {
+    while (tries < maxRuns) {
       boolean smaller = false;
-      for (int at = 0; at < keep.size() && tries < triesMax; ) {
+      for (int at = 0; at < keep.size() && tries < maxRuns; ) {
         Set<Integer> attempt = new HashSet<>(keep);
         keep.subList(at, Math.min(keep.size(), at + size)).forEach(attempt::remove);
         tries++;
@@ -182,6 +182,6 @@ final class Simulator {
       }
       size = Math.max(1, size / 2);
     }
-    return new Found(from.world(), from.seed(), Set.copyOf(keep), violation);
+    return new FailedRun(from.world(), from.seed(), Set.copyOf(keep), violation);
   }
 }

@@ -50,7 +50,7 @@ final class Source {
 
     @Override
     public String toString() {
-      return kind.shown() + " of " + keys();
+      return kind.label() + " of " + keys();
     }
   }
 
@@ -66,7 +66,7 @@ final class Source {
   }
 
   void apply(Change change) {
-    change.rows.forEach(row -> row.truth.change());
+    change.rows.forEach(row -> row.oracle.change());
     world.trace.add("source", () -> "has " + change.rows.stream().map(SourceRow::value).toList());
   }
 
@@ -76,7 +76,7 @@ final class Source {
 
   void read(Pod pod, Step step) {
     Cache<String, String> cache = pod.cache();
-    CallOptions<String, String> options = world.settings.drawCall(cache.options());
+    CallOptions<String, String> options = world.settings.randomCallOptions(cache.options());
     SourceRow row = rowOf(step);
     switch (step.kind()) {
       case GET -> get(pod, row, options);
@@ -119,10 +119,10 @@ final class Source {
 
   private void check(
       Pod pod, String verb, SourceRow row, CompletableFuture<@Nullable String> answer) {
-    long began = world.clockwork.now();
-    long age = row.truth.age();
+    long began = world.scheduler.now();
+    long rollbacks = row.oracle.rollbacks();
     long own = row.ownFloor(pod);
-    long fleet = row.truth.floor();
+    long fleet = row.oracle.floor();
     String what = verb + " " + row.key;
     var unused =
         pod.call(what, answer)
@@ -130,7 +130,7 @@ final class Source {
                 value -> {
                   if (value == null
                       || value.equals(CacheSettings.FALLBACK)
-                      || age != row.truth.age()) {
+                      || rollbacks != row.oracle.rollbacks()) {
                     return;
                   }
                   long version = Values.versionOf(value);
@@ -175,8 +175,9 @@ final class Source {
 
   <T extends @Nullable Object> CompletableFuture<T> delayed(Pod pod, T value) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    long nanos = world.draws.millis(1, world.strikes(Kind.LONG_LOAD) ? 4_000 : 150).toNanos();
-    if (world.strikes(Kind.FAILING_LOAD)) {
+    long nanos =
+        world.choices.millis(1, world.shouldInject(Kind.LONG_LOAD) ? 4_000 : 150).toNanos();
+    if (world.shouldInject(Kind.FAILING_LOAD)) {
       pod.machine.schedule(
           () -> result.completeExceptionally(new IllegalStateException("source failed")), nanos);
     } else {

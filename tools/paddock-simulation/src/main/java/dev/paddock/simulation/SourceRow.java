@@ -12,7 +12,7 @@ import java.util.Map;
 final class SourceRow {
   final String key;
   final List<String> tags;
-  final Truth truth = new Truth();
+  final VersionOracle oracle = new VersionOracle();
   private final Map<Pod, Long> ownFloors = new HashMap<>();
 
   SourceRow(String key, String... tags) {
@@ -21,7 +21,7 @@ final class SourceRow {
   }
 
   String value() {
-    return "v" + truth.version() + "#" + key;
+    return "v" + oracle.version() + "#" + key;
   }
 
   /** Returns the oldest version that the process's own writes allow, even if Redis missed them. */
@@ -29,14 +29,14 @@ final class SourceRow {
     return ownFloors.getOrDefault(pod, 0L);
   }
 
-  void raiseOwnFloor(Pod pod, Truth.Begun write, long version) {
-    if (write.age() == truth.age()) {
+  void raiseOwnFloor(Pod pod, VersionOracle.WriteStart write, long version) {
+    if (write.rollbacks() == oracle.rollbacks()) {
       ownFloors.merge(pod, version, Math::max);
     }
   }
 
   void redisRolledBack() {
-    truth.setBack();
+    oracle.onRollback();
     ownFloors.clear();
   }
 }

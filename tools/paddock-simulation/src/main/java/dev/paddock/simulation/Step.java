@@ -8,13 +8,13 @@ package dev.paddock.simulation;
  * One operation or fault in a plan.
  *
  * @param number identifies the step in {@code --keep}
- * @param who the index of the affected process or server
+ * @param target the index of the affected process or server
  * @param amount a parameter whose meaning depends on the kind
  * @param spanMicros the duration of a fault or of a stream of calls
  */
-record Step(int number, long atMicros, Kind kind, int who, long amount, long spanMicros) {
+record Step(int number, long atMicros, Kind kind, int target, long amount, long spanMicros) {
   Step delayed(long micros) {
-    return new Step(number, atMicros + micros, kind, who, amount, spanMicros);
+    return new Step(number, atMicros + micros, kind, target, amount, spanMicros);
   }
 
   @Override
@@ -22,9 +22,9 @@ record Step(int number, long atMicros, Kind kind, int who, long amount, long spa
     return "#"
         + number
         + " "
-        + kind.shown()
+        + kind.label()
         + " of "
-        + who
+        + target
         + " ("
         + amount
         + (spanMicros > 0 ? ", for " + spanMicros / 1000 + " ms" : "")

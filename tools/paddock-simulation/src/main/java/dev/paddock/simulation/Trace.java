@@ -11,26 +11,26 @@ import java.util.function.Supplier;
 
 /** The human-readable event log of one run. */
 final class Trace {
-  private final boolean kept;
-  private final Clockwork clockwork;
+  private final boolean enabled;
+  private final Scheduler scheduler;
   private final List<String> lines = new ArrayList<>();
 
-  Trace(boolean kept, Clockwork clockwork) {
-    this.kept = kept;
-    this.clockwork = clockwork;
+  Trace(boolean enabled, Scheduler scheduler) {
+    this.enabled = enabled;
+    this.scheduler = scheduler;
   }
 
   void add(String who, Supplier<String> what) {
-    if (kept) {
+    if (enabled) {
       add(who, "", what.get());
     }
   }
 
   /** Logs an event of a process, together with the error of its wall clock. */
   void add(String who, Machine machine, Supplier<String> what) {
-    if (kept) {
-      long wrong = machine.wallMillis() - Machine.WALL_START_MILLIS - clockwork.now() / 1_000_000;
-      add(who, wrong == 0 ? "" : String.format(Locale.ROOT, "%+d", wrong), what.get());
+    if (enabled) {
+      long skew = machine.wallMillis() - Machine.WALL_START_MILLIS - scheduler.now() / 1_000_000;
+      add(who, skew == 0 ? "" : String.format(Locale.ROOT, "%+d", skew), what.get());
     }
   }
 
@@ -39,7 +39,7 @@ final class Trace {
         String.format(
             Locale.ROOT,
             "%12.3f ms %8s  %-10s %s",
-            clockwork.now() / 1_000_000.0,
+            scheduler.now() / 1_000_000.0,
             clock,
             who,
             what));

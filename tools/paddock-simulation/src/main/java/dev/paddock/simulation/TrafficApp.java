@@ -5,7 +5,7 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.AppConnection.bytes;
-import static dev.paddock.simulation.Texts.text;
+import static dev.paddock.simulation.RedisText.text;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -25,8 +25,8 @@ import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.simulation.TrafficCall.Arrival;
 import dev.paddock.simulation.TrafficCall.Ending;
 import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
-import dev.paddock.simulation.Transaction.Script;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -55,9 +55,9 @@ final class TrafficApp {
   private final Writes writes;
 
   /** When Redis last got a request for the lease of each key. */
-  final Map<String, Long> asked = new HashMap<>();
+  final Map<String, Long> lastLeaseRequests = new HashMap<>();
 
-  private boolean reading = true;
+  private boolean lastReadSucceeded = true;
 
   TrafficApp(TrafficWorld world, Pod pod, List<Cache<?, ?>> caches) {
     this.world = world;
@@ -73,28 +73,29 @@ final class TrafficApp {
   }
 
   /** Runs a transaction, which optionally changes a row and then makes the calls in order. */
-  void transaction(Script script, List<Arrival> arrivals) {
-    Transaction transaction = new Transaction(script);
+  void transaction(Behavior behavior, List<Arrival> arrivals) {
+    Transaction transaction = new Transaction(behavior);
     CompletableFuture<?> steps = change(transaction, arrivals.get(0).key());
     for (Arrival arrival : arrivals) {
       steps =
           steps
-              .thenCompose(before -> script.pauseNanos() == 0 ? DONE : pause(script.pauseNanos()))
+              .thenCompose(
+                  before -> behavior.pauseNanos() == 0 ? DONE : pause(behavior.pauseNanos()))
               .thenCompose(paused -> new Invocation(arrival, transaction).run());
     }
-    steps.thenCompose(read -> pause(script.restNanos())).thenRun(() -> end(transaction));
+    steps.thenCompose(read -> pause(behavior.endDelayNanos())).thenRun(() -> end(transaction));
     pod.call("transaction of " + arrivals.get(0).name(), transaction.committed);
   }
 
   private CompletableFuture<?> change(Transaction transaction, String key) {
-    if (transaction.script.change() == Change.NONE) {
+    if (transaction.behavior.change() == Change.NONE) {
       return DONE;
     }
-    transaction.changes.put(key, world.saves.nextVersion());
+    transaction.changes.put(key, world.writer.nextVersion());
     pod.trace(
-        () -> "a transaction changes the row, and " + transaction.script.change() + " " + key);
-    if (transaction.script.change() == Change.DELETES) {
-      world.saves.delete(key);
+        () -> "a transaction changes the row, and " + transaction.behavior.change() + " " + key);
+    if (transaction.behavior.change() == Change.DELETES) {
+      world.writer.delete(key);
       return DONE;
     }
     if (world.isControl) {
@@ -105,10 +106,10 @@ final class TrafficApp {
   }
 
   private void end(Transaction transaction) {
-    boolean commits = transaction.script.commits();
+    boolean commits = transaction.behavior.commits();
     CompletableFuture<?> fenced = DONE;
     if (commits) {
-      transaction.changes.forEach(world.saves::commit);
+      transaction.changes.forEach(world.writer::commit);
       for (String key : transaction.changes.keySet()) {
         fenced = fenceIfEvicted(transaction, key);
       }
@@ -148,33 +149,33 @@ final class TrafficApp {
   }
 
   private long now() {
-    return world.clockwork.now();
+    return world.scheduler.now();
   }
 
   private final class Invocation implements AppKey.Signals<String> {
     private final Arrival arrival;
     private final Cache<?, ?> cache;
     private final TrafficCall call;
-    private final CompletableFuture<Boolean> left = new CompletableFuture<>();
-    private final String storedAt;
+    private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+    private final String redisKey;
     private boolean readFailed;
 
     Invocation(Arrival arrival, @Nullable Transaction transaction) {
       this.arrival = arrival;
       this.cache = caches.get(world.limit == null ? 0 : world.limit.cacheOf(arrival.key()));
       this.call = new TrafficCall(arrival, transaction, now());
-      this.storedAt = world.storedAt(arrival.key(), arrival.tenant());
+      this.redisKey = world.redisKey(arrival.key(), arrival.tenant());
     }
 
     CompletableFuture<?> run() {
       world.history.add(call);
       boolean leaves = arrival.fate() == Fate.LEAVES || arrival.fate() == Fate.INTERRUPT;
       if (leaves && call.transaction == null) {
-        world.clockwork.after(arrival.leavesAfterNanos(), this::leave);
+        world.scheduler.after(arrival.leavesAfterNanos(), this::cancel);
       }
       CompletableFuture<@Nullable String> answer =
           read().handle(this::afterRead).thenCompose(next -> next);
-      return pod.call(arrival.name() + " for " + storedAt, answer)
+      return pod.call(arrival.name() + " for " + redisKey, answer)
           .handleAsync(
               (value, thrown) -> {
                 Throwable failure = thrown == null ? null : Completions.unwrap(thrown);
@@ -187,23 +188,23 @@ final class TrafficApp {
     }
 
     private CompletableFuture<byte @Nullable []> read() {
-      return settled(storedAt)
+      return settled(redisKey)
           .thenCompose(
-              trusted -> trusted ? redis.get(storedAt) : failedFuture(new TimeoutException()));
+              trusted -> trusted ? redis.get(redisKey) : failedFuture(new TimeoutException()));
     }
 
-    private void leave() {
+    private void cancel() {
       if (call.answered == TrafficCall.NEVER) {
         pod.trace(() -> arrival.name() + " leaves");
-        call.left = now();
-        left.complete(true);
+        call.cancelled = now();
+        cancelled.complete(true);
       }
     }
 
     private CompletableFuture<@Nullable String> afterRead(
         byte @Nullable [] found, @Nullable Throwable failure) {
       readFailed = failure != null;
-      reading = !readFailed;
+      lastReadSucceeded = !readFailed;
       SimulatedKey key = key();
       if (!readFailed && !world.isControl) {
         Coordinator.of(cache).onRead(key.engineKey(), found != null);
@@ -221,20 +222,21 @@ final class TrafficApp {
               false,
               call::mayWrite,
               call.mayWrite(),
-              call.holdsPuts,
+              call.hasDeferredPuts,
               null);
       // The Spring module blocks for this revocation inside ClaimLoop; here it runs first.
       return world.isControl
           ? load(null)
-          : (isHeld() ? DONE : fenceIfEvicted(call.transaction, storedAt))
+          : (hasDeferredPut() ? DONE : fenceIfEvicted(call.transaction, redisKey))
               .thenCompose(
                   fenced ->
-                      new ClaimLoop<>(key, () -> claimant, null, null).retrieve(this::load, left));
+                      new ClaimLoop<>(key, () -> claimant, null, null)
+                          .retrieve(this::load, cancelled));
     }
 
     /** Returns whether the call's transaction already has a deferred put for this key. */
-    private boolean isHeld() {
-      return call.transaction != null && call.transaction.deferredKeys.contains(storedAt);
+    private boolean hasDeferredPut() {
+      return call.transaction != null && call.transaction.deferredKeys.contains(redisKey);
     }
 
     private SimulatedKey key() {
@@ -250,41 +252,43 @@ final class TrafficApp {
             call.transaction,
             this::remove);
       }
-      Reach reach = isHeld() ? Reach.CALLER : readFailed ? Reach.OUTAGE : Reach.FLEET;
+      Reach reach = hasDeferredPut() ? Reach.CALLER : readFailed ? Reach.OUTAGE : Reach.FLEET;
       return new SimulatedKey(
           cache,
-          storedAt,
+          redisKey,
           reach,
           false,
           got -> new Found<>(text(got)),
           null,
           call.transaction,
-          () -> evict(storedAt));
+          () -> evict(redisKey));
     }
 
     /** Reads the value directly, in place of the Spring module's blocking read. */
     @Override
     public @Nullable Found<String> readAgain() {
-      String value = world.valueAt(storedAt);
+      String value = world.valueAt(redisKey);
       return value == null ? null : new Found<>(value);
     }
 
     private void remove() {
-      world.command("DEL", storedAt);
+      world.command("DEL", redisKey);
     }
 
     private CompletableFuture<@Nullable String> load(@Nullable OpenLoad load) {
-      if (call.loads()) {
+      if (call.ranLoad()) {
         world.violate(Invariant.I25, call + " ran its method twice");
       }
       call.loadStart = now();
       call.leased = world.shortages.queuedSince(now());
-      call.asked = asked.getOrDefault(storedAt, -1L) >= now() - TrafficHistory.SLACK;
-      call.reading = reading;
-      pod.trace(() -> arrival.name() + " LOADS " + storedAt);
+      call.askedForLease =
+          lastLeaseRequests.getOrDefault(redisKey, -1L) >= now() - TrafficHistory.SLACK;
+      call.lastReadSucceeded = lastReadSucceeded;
+      pod.trace(() -> arrival.name() + " LOADS " + redisKey);
       CompletableFuture<Boolean> query = world.source.query(arrival.workNanos(), this::readRow);
       boolean goesOn = arrival.fate() == Fate.LEAVES && load != null && load.isGranted();
-      left.thenCompose(gone -> goesOn ? done(requireNonNull(load).grant().unawaited()) : DONE)
+      cancelled
+          .thenCompose(gone -> goesOn ? done(requireNonNull(load).grant().unawaited()) : DONE)
           .thenRun(() -> query.cancel(false));
       return query
           .<@Nullable String>handleAsync((done, failure) -> end(failure), pod.machine.executor())
@@ -295,7 +299,7 @@ final class TrafficApp {
     }
 
     private void readRow() {
-      int committed = world.saves.read(arrival);
+      int committed = world.writer.read(arrival);
       call.version =
           call.transaction == null
               ? committed
@@ -314,8 +318,8 @@ final class TrafficApp {
                 default -> null;
               };
       String value = arrival.fate() == Fate.NULL ? null : arrival.name();
-      if (failure instanceof CancellationException && !call.stayed()) {
-        call.ending = Ending.LEFT;
+      if (failure instanceof CancellationException && !call.awaitedResult()) {
+        call.ending = Ending.CANCELLED;
       } else if (failure != null) {
         call.ending = queryFailure != null ? Ending.TIMED_OUT : Ending.FAILED;
       } else {
@@ -332,21 +336,21 @@ final class TrafficApp {
     }
 
     private CompletableFuture<Boolean> put(@Nullable OpenLoad load, String value) {
-      if (isHeld()) {
+      if (hasDeferredPut()) {
         // The transaction's earlier deferred put will store the same row.
         return DONE;
       }
       Transaction transaction = call.transaction;
-      if (transaction != null && transaction.script.mayWrite()) {
+      if (transaction != null && transaction.behavior.mayWrite()) {
         transaction.committed.thenRun(
             () ->
-                world.clockwork.after(
-                    TrafficHistory.SLACK, () -> call.cachedAfterEnd = world.valueAt(storedAt)));
+                world.scheduler.after(
+                    TrafficHistory.SLACK, () -> call.cachedAfterEnd = world.valueAt(redisKey)));
       }
-      if (transaction == null || !transaction.script.defersPuts()) {
+      if (transaction == null || !transaction.behavior.defersPuts()) {
         return store(load, value);
       }
-      transaction.deferredKeys.add(storedAt);
+      transaction.deferredKeys.add(redisKey);
       if (load != null && load.isGranted()) {
         load.defer();
         transaction.deferredGrants.add(load.grant());
@@ -368,8 +372,8 @@ final class TrafficApp {
     }
 
     private CompletableFuture<Boolean> store(@Nullable OpenLoad load, String value) {
-      world.clockwork.after(
-          TrafficHistory.SLACK, () -> call.stored = world.valueAt(storedAt) != null);
+      world.scheduler.after(
+          TrafficHistory.SLACK, () -> call.stored = world.valueAt(redisKey) != null);
       if (load == null || !load.isGranted()) {
         return set(value);
       }
@@ -399,7 +403,7 @@ final class TrafficApp {
     }
 
     private CompletableFuture<Boolean> set(String value) {
-      return done(redis.set(storedAt, value));
+      return done(redis.set(redisKey, value));
     }
   }
 

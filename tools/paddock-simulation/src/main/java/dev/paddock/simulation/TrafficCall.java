@@ -35,7 +35,7 @@ final class TrafficCall {
     FAILED,
     /** The query timed out or failed to connect. */
     TIMED_OUT,
-    LEFT
+    CANCELLED
   }
 
   /** The inputs of a call, generated from the seed. The control run gets the same ones. */
@@ -54,7 +54,7 @@ final class TrafficCall {
   final @Nullable Transaction transaction;
 
   /** Whether the call's transaction already had deferred puts when the call began. */
-  final boolean holdsPuts;
+  final boolean hasDeferredPuts;
 
   final long start;
   long missed = NEVER;
@@ -68,7 +68,7 @@ final class TrafficCall {
   /** When the load ended or, if its put was deferred, when its transaction ended. */
   long released = NEVER;
 
-  long left = NEVER;
+  long cancelled = NEVER;
   long answered = NEVER;
   @Nullable Ending ending;
 
@@ -88,7 +88,7 @@ final class TrafficCall {
   boolean unconfirmed;
 
   /** Whether later callers must not get this value if a plain delete occurs during the load. */
-  boolean guarded;
+  boolean detectsDeletes;
 
   /** Whether Redis reported a plain delete when it granted this load. */
   boolean followsDelete;
@@ -97,40 +97,40 @@ final class TrafficCall {
   @Nullable String cachedAfterEnd;
 
   /** Whether the process had just asked Redis for the lease when the load began. */
-  boolean asked;
+  boolean askedForLease;
 
   /** Whether the process's latest read from Redis had succeeded when the load began. */
-  boolean reading;
+  boolean lastReadSucceeded;
 
   TrafficCall(Arrival arrival, @Nullable Transaction transaction, long start) {
     this.arrival = arrival;
     this.transaction = transaction;
-    this.holdsPuts = transaction != null && !transaction.deferredKeys.isEmpty();
+    this.hasDeferredPuts = transaction != null && !transaction.deferredKeys.isEmpty();
     this.start = start;
   }
 
   boolean mayWrite() {
-    return transaction != null && transaction.script.mayWrite();
+    return transaction != null && transaction.behavior.mayWrite();
   }
 
   boolean hasEvicted() {
     return transaction != null && transaction.hasEvicted(arrival.key());
   }
 
-  boolean loads() {
+  boolean ranLoad() {
     return loadStart != NEVER;
   }
 
   /** Returns whether the call failed without running its method. */
-  boolean isTurnedAway() {
-    return !loads() && stayed() && answer instanceof Throwable;
+  boolean isRejected() {
+    return !ranLoad() && awaitedResult() && answer instanceof Throwable;
   }
 
-  boolean isNear(TrafficCall other) {
+  boolean sharesProcess(TrafficCall other) {
     return arrival.process() == other.arrival.process();
   }
 
-  boolean isOfTenant(TrafficCall other) {
+  boolean sharesTenant(TrafficCall other) {
     return arrival.tenant() == other.arrival.tenant();
   }
 
@@ -139,12 +139,12 @@ final class TrafficCall {
   }
 
   /** Returns whether the load failed, returned null or was vetoed. */
-  boolean isInVain() {
+  boolean yieldedNoValue() {
     return hasFailed() || ending == Ending.UNSTORED;
   }
 
   long waitEnd() {
-    return Math.min(loadStart, Math.min(left, answered));
+    return Math.min(loadStart, Math.min(cancelled, answered));
   }
 
   boolean waitsAt(long time) {
@@ -161,8 +161,8 @@ final class TrafficCall {
   }
 
   /** Returns whether the caller waited for the result, without being cancelled or interrupted. */
-  boolean stayed() {
-    return left == NEVER;
+  boolean awaitedResult() {
+    return cancelled == NEVER;
   }
 
   @Override

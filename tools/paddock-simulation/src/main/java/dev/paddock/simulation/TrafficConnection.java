@@ -34,17 +34,17 @@ final class TrafficConnection extends RedisDeleter {
           """);
 
   private final TrafficWorld world;
-  private final RedisTransport wire;
+  private final RedisTransport connection;
 
   TrafficConnection(TrafficWorld world, Pod pod) {
     // Act as on a cluster, because InMemoryRedis rejects scripts that span several slots.
     super(new Server(true));
     this.world = world;
-    this.wire = new Wire(pod.machine, pod.connection());
+    this.connection = new ProcessConnection(pod.machine, pod.connection());
   }
 
   CompletableFuture<byte @Nullable []> get(String key) {
-    return timed(wire.get(bytes(key)));
+    return withTimeout(connection.get(bytes(key)));
   }
 
   CompletableFuture<?> set(String key, String value) {
@@ -53,12 +53,12 @@ final class TrafficConnection extends RedisDeleter {
 
   @Override
   protected CompletableFuture<?> del(byte[]... keys) {
-    return timed(wire.eval(DEL, keys, new byte[0][]));
+    return withTimeout(connection.eval(DEL, keys, new byte[0][]));
   }
 
   @Override
   protected CompletableFuture<?> eval(byte[] script, byte[] key, byte[]... args) {
-    return timed(wire.eval(script, new byte[][] {key}, args));
+    return withTimeout(connection.eval(script, new byte[][] {key}, args));
   }
 
   @Override
@@ -76,9 +76,9 @@ final class TrafficConnection extends RedisDeleter {
     return null;
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> timed(CompletionStage<T> sent) {
+  private <T extends @Nullable Object> CompletableFuture<T> withTimeout(CompletionStage<T> sent) {
     CompletableFuture<T> reply = sent.toCompletableFuture();
-    world.clockwork.after(
+    world.scheduler.after(
         world.settings.commandTimeout.toNanos(),
         () -> reply.completeExceptionally(new TimeoutException()));
     return reply;

@@ -43,7 +43,7 @@ final class TrafficHistory {
    * The history of one key. Calls are sorted by start and loads by end. {@code revocations} holds
    * the times at which a transaction revoked the key's leases.
    */
-  record OfKey(
+  record KeyHistory(
       List<TrafficCall> calls,
       List<TrafficCall> loads,
       List<Write> writes,
@@ -79,7 +79,7 @@ final class TrafficHistory {
     }
 
     /** Returns the loads of other calls that ran at any time in the interval. */
-    Stream<TrafficCall> others(TrafficCall call, long from, long to) {
+    Stream<TrafficCall> otherLoads(TrafficCall call, long from, long to) {
       return loads.stream().filter(load -> !load.equals(call) && load.runsWithin(from, to));
     }
   }
@@ -93,7 +93,7 @@ final class TrafficHistory {
   long faultsEnd;
 
   /** Whether Redis has answered throughout, although it may have refused writes. */
-  boolean answers = true;
+  boolean redisAlwaysAnswered = true;
 
   private long firstFault = NEVER;
   private final Map<String, List<Write>> writes = new HashMap<>();
@@ -106,15 +106,15 @@ final class TrafficHistory {
     byName.put(call.arrival.name(), call);
   }
 
-  void revoked(String key, long time) {
+  void recordRevocation(String key, long time) {
     revocations.computeIfAbsent(key, any -> new ArrayList<>()).add(time);
   }
 
-  void wrote(String key, Write write) {
+  void recordWrite(String key, Write write) {
     writes.computeIfAbsent(key, any -> new ArrayList<>()).add(write);
   }
 
-  void deleted(String key, Delete delete) {
+  void recordDelete(String key, Delete delete) {
     deletes.computeIfAbsent(key, any -> new ArrayList<>()).add(delete);
   }
 
@@ -123,14 +123,14 @@ final class TrafficHistory {
     return value instanceof String name ? byName.get(name) : null;
   }
 
-  void redisFails(Step fault, long time) {
+  void recordRedisFault(Step fault, long time) {
     firstFault = Math.min(firstFault, time);
     faultsEnd = Math.max(faultsEnd, time + fault.spanMicros() * 1_000);
-    answers &= fault.kind() == Kind.OOM || fault.kind() == Kind.READONLY;
+    redisAlwaysAnswered &= fault.kind() == Kind.OOM || fault.kind() == Kind.READONLY;
   }
 
   /** Returns whether the time is before the first Redis fault, or after recovery. */
-  boolean isCalm(long time) {
+  boolean isFaultFree(long time) {
     return time + 2 * SLACK < firstFault || time >= recovered;
   }
 
@@ -142,12 +142,12 @@ final class TrafficHistory {
     return calls.stream().map(call -> call.arrival.key()).distinct().sorted().toList();
   }
 
-  OfKey of(String key) {
+  KeyHistory of(String key) {
     List<TrafficCall> ofKey = calls.stream().filter(c -> c.arrival.key().equals(key)).toList();
-    return new OfKey(
+    return new KeyHistory(
         ofKey,
         ofKey.stream()
-            .filter(TrafficCall::loads)
+            .filter(TrafficCall::ranLoad)
             .sorted(Comparator.comparingLong(load -> load.released))
             .toList(),
         writes.getOrDefault(key, List.of()),

@@ -21,7 +21,7 @@ record TrafficLimit(int permits, int maxQueued, int caches) {
   /** The limit that Paddock recommends for an overloaded source. */
   static final TrafficLimit ADVISED = new TrafficLimit(4, 50, 1);
 
-  static TrafficLimit draw(SplittableRandom random) {
+  static TrafficLimit generate(SplittableRandom random) {
     return new TrafficLimit(
         TrafficShape.pick(random, List.of(1, 2, 4, 4, 4, 16)),
         random.nextBoolean() ? DEFAULT_QUEUE : TrafficShape.pick(random, List.of(0, 5, 50, 50)),

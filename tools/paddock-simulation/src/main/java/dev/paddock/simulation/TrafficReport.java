@@ -23,9 +23,9 @@ import java.util.function.ToLongFunction;
 /** Compares traffic runs with their controls, and names the main cause where Paddock did worse. */
 final class TrafficReport {
   private enum Measure {
-    LOADS(call -> call.loads() ? 1 : 0),
-    ERRORS(call -> call.stayed() && call.answer instanceof Throwable ? 1 : 0),
-    LATENCY(call -> Math.min(call.left, call.answered) - call.start);
+    LOADS(call -> call.ranLoad() ? 1 : 0),
+    ERRORS(call -> call.awaitedResult() && call.answer instanceof Throwable ? 1 : 0),
+    LATENCY(call -> Math.min(call.cancelled, call.answered) - call.start);
 
     // The functions are stateless.
     @SuppressWarnings("ImmutableEnumChecker")
@@ -68,9 +68,9 @@ final class TrafficReport {
     }
   }
 
-  private record Worse(Measure measure, Cause cause) implements Comparable<Worse> {
+  private record Regression(Measure measure, Cause cause) implements Comparable<Regression> {
     @Override
-    public int compareTo(Worse other) {
+    public int compareTo(Regression other) {
       return measure != other.measure
           ? measure.compareTo(other.measure)
           : cause.compareTo(other.cause);
@@ -130,7 +130,7 @@ final class TrafficReport {
   final OldKeys oldKeysOfControl = new OldKeys();
   final UpdateCounts updates = new UpdateCounts();
   final UpdateCounts updatesOfControl = new UpdateCounts();
-  private final Map<Worse, Seeds> worse = new TreeMap<>();
+  private final Map<Regression, Seeds> regressions = new TreeMap<>();
   private long runs;
 
   boolean isEmpty() {
@@ -142,12 +142,12 @@ final class TrafficReport {
     paddock.add(run.planned());
     control.add(without.planned());
     if (run.shape.ordinary) {
-      oldKeys.addAll(run.saves.oldKeys);
-      oldKeysOfControl.addAll(without.saves.oldKeys);
+      oldKeys.addAll(run.writer.oldKeys);
+      oldKeysOfControl.addAll(without.writer.oldKeys);
       updates.addAll(run.updates.counts);
       updatesOfControl.addAll(without.updates.counts);
     }
-    Map<TrafficCall.Arrival, TrafficCall> twins =
+    Map<TrafficCall.Arrival, TrafficCall> controlCalls =
         without.planned().stream().collect(toMap(call -> call.arrival, call -> call));
     for (Measure measure : Measure.values()) {
       if (!measure.isWorse(run.planned(), without.planned())) {
@@ -155,47 +155,47 @@ final class TrafficReport {
       }
       Map<Cause, Long> excess = new EnumMap<>(Cause.class);
       for (TrafficCall call : run.planned()) {
-        TrafficCall twin = requireNonNull(twins.get(call.arrival));
-        long more = measure.of.applyAsLong(call) - measure.of.applyAsLong(twin);
+        TrafficCall controlCall = requireNonNull(controlCalls.get(call.arrival));
+        long more = measure.of.applyAsLong(call) - measure.of.applyAsLong(controlCall);
         if (more > 0) {
-          excess.merge(cause(run, call, without, twin), more, Long::sum);
+          excess.merge(cause(run, call, without, controlCall), more, Long::sum);
         }
       }
       Cause main = Collections.max(excess.entrySet(), Map.Entry.comparingByValue()).getKey();
-      worse.merge(new Worse(measure, main), new Seeds(1, run.seed), Seeds::and);
+      regressions.merge(new Regression(measure, main), new Seeds(1, run.seed), Seeds::and);
     }
   }
 
   private static Cause cause(
-      TrafficWorld run, TrafficCall call, TrafficWorld without, TrafficCall twin) {
-    if (run.shortages.mayHaveHeldUp(call)) {
+      TrafficWorld run, TrafficCall call, TrafficWorld without, TrafficCall controlCall) {
+    if (run.shortages.mayHaveDelayed(call)) {
       return Cause.LIMIT;
     }
-    if (call.isTurnedAway()) {
+    if (call.isRejected()) {
       return Cause.OVERLOAD;
     }
-    TrafficHistory.OfKey plain = without.history.of(call.arrival.key());
-    if (!twin.loads()
+    TrafficHistory.KeyHistory plain = without.history.of(call.arrival.key());
+    if (!controlCall.ranLoad()
         && plain.loads().stream()
-            .filter(load -> twin.answer != null && twin.answer.equals(load.outcome))
-            .anyMatch(load -> plain.isWritten(load.loadStart, twin.start))) {
+            .filter(load -> controlCall.answer != null && controlCall.answer.equals(load.outcome))
+            .anyMatch(load -> plain.isWritten(load.loadStart, controlCall.start))) {
       return Cause.OUTDATED;
     }
-    if (!run.history.isCalm(call.answered) && call.start < run.history.faultsEnd) {
+    if (!run.history.isFaultFree(call.answered) && call.start < run.history.faultsEnd) {
       return Cause.REDIS;
     }
     if (call.waitEnd() - call.missed <= SLACK) {
-      return twin.loads() ? Cause.SOURCE : Cause.LATER;
+      return controlCall.ranLoad() ? Cause.SOURCE : Cause.LATER;
     }
-    TrafficHistory.OfKey key = run.history.of(call.arrival.key());
+    TrafficHistory.KeyHistory key = run.history.of(call.arrival.key());
     long end = call.waitEnd();
-    List<TrafficCall> awaited = key.others(call, call.missed, end - SLACK).toList();
+    List<TrafficCall> awaited = key.otherLoads(call, call.missed, end - SLACK).toList();
     Map<Cause, Predicate<TrafficCall>> causes = new EnumMap<>(Cause.class);
-    causes.put(Cause.TENANT, load -> load.ending == Ending.VALUE && !load.isOfTenant(call));
+    causes.put(Cause.TENANT, load -> load.ending == Ending.VALUE && !load.sharesTenant(call));
     causes.put(Cause.COMMIT, load -> load.loadEnd + SLACK < Math.min(load.released, end));
-    causes.put(Cause.LOST, load -> load.ending == Ending.LEFT || key.isInvalidated(load, end));
+    causes.put(Cause.LOST, load -> load.ending == Ending.CANCELLED || key.isInvalidated(load, end));
     causes.put(Cause.FAILED, TrafficCall::hasFailed);
-    causes.put(Cause.UNSTORED, TrafficCall::isInVain);
+    causes.put(Cause.UNSTORED, TrafficCall::yieldedNoValue);
     causes.values().removeIf(test -> awaited.stream().noneMatch(test));
     return causes.keySet().stream()
         .findFirst()
@@ -209,24 +209,24 @@ final class TrafficReport {
     lines.add("                calls       loads      errors  mean ms   p90 ms   p99 ms");
     lines.add("  Paddock " + paddock.format(row));
     lines.add("  control " + control.format(row));
-    if (!worse.isEmpty()) {
+    if (!regressions.isEmpty()) {
       lines.add("  worse in     runs    first seed  mostly because a call");
     }
-    worse.forEach(
+    regressions.forEach(
         (kind, seeds) ->
             lines.add(
                 String.format(
                     Locale.ROOT,
                     "  %-8s %,8d %13d  %s",
-                    shown(kind.measure),
+                    label(kind.measure),
                     seeds.count,
                     seeds.first,
                     kind.cause.text)));
     if (!oldKeys.isEmpty()) {
-      lines.addAll(oldKeys.linesBeside(oldKeysOfControl));
+      lines.addAll(oldKeys.comparisonLines(oldKeysOfControl));
     }
     if (!updates.isEmpty()) {
-      lines.addAll(updates.linesBeside(updatesOfControl));
+      lines.addAll(updates.comparisonLines(updatesOfControl));
     }
     return lines;
   }
@@ -236,24 +236,25 @@ final class TrafficReport {
         "{\"calls\":%d,\"loads\":%d,\"errors\":%d,\"meanMillis\":%d,\"p90Millis\":%d,"
             + "\"p99Millis\":%d}";
     String kinds =
-        worse.entrySet().stream()
+        regressions.entrySet().stream()
             .map(
                 each ->
                     "{\"measure\":\"%s\",\"cause\":\"%s\",\"runs\":%s,\"firstSeed\":%s}"
                         .formatted(
-                            shown(each.getKey().measure),
-                            shown(each.getKey().cause),
+                            label(each.getKey().measure),
+                            label(each.getKey().cause),
                             each.getValue().count,
                             each.getValue().first))
             .collect(joining(","));
-    String old = oldKeys.isEmpty() ? "" : ",\"oldKeys\":" + oldKeys.jsonBeside(oldKeysOfControl);
+    String old =
+        oldKeys.isEmpty() ? "" : ",\"oldKeys\":" + oldKeys.comparisonJson(oldKeysOfControl);
     String updated =
-        updates.isEmpty() ? "" : ",\"updates\":" + updates.jsonBeside(updatesOfControl);
+        updates.isEmpty() ? "" : ",\"updates\":" + updates.comparisonJson(updatesOfControl);
     return "{\"runs\":%s,\"paddock\":%s,\"control\":%s,\"worse\":[%s]%s%s}"
         .formatted(runs, paddock.format(side), control.format(side), kinds, old, updated);
   }
 
-  private static String shown(Enum<?> name) {
+  private static String label(Enum<?> name) {
     return name.name().toLowerCase(Locale.ROOT);
   }
 }

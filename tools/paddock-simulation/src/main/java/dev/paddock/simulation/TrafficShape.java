@@ -73,7 +73,7 @@ final class TrafficShape {
   final boolean defersPuts;
 
   /** The share of readers that run in a transaction, in thirds (0 to 3). */
-  final int thirdsInTransactions;
+  final int transactionalThirds;
 
   /** For each key, the outcomes from which each call's is picked at random. */
   private final List<List<Fate>> fates = new ArrayList<>();
@@ -99,7 +99,7 @@ final class TrafficShape {
     transactions = false;
     updates = false;
     defersPuts = true;
-    thirdsInTransactions = 0;
+    transactionalThirds = 0;
   }
 
   TrafficShape(Worlds kind, SplittableRandom random) {
@@ -134,7 +134,7 @@ final class TrafficShape {
       fates.add(ofKey);
     }
     defersPuts = !updates || random.nextBoolean();
-    thirdsInTransactions = updates ? random.nextInt(4) : 0;
+    transactionalThirds = updates ? random.nextInt(4) : 0;
   }
 
   static <T> T pick(SplittableRandom random, List<T> choices) {
@@ -146,7 +146,7 @@ final class TrafficShape {
   }
 
   /** Picks a random key. Key 0 is hot, and gets at least half of the calls. */
-  int drawKey(SplittableRandom random) {
+  int randomKey(SplittableRandom random) {
     return random.nextBoolean() ? 0 : random.nextInt(keys);
   }
 
@@ -198,8 +198,8 @@ final class TrafficShape {
       Kind kind = pick(random, kinds);
       long at = random.nextLong(kind.isFault() ? length / 2 : length);
       long span = kind.isFault() ? random.nextLong(length - at) : 0;
-      int who = kind == Kind.PARTITION ? random.nextInt(processes) : 0;
-      plan = plan.with(at, kind, who, random.nextInt(1_000), span);
+      int target = kind == Kind.PARTITION ? random.nextInt(processes) : 0;
+      plan = plan.with(at, kind, target, random.nextInt(1_000), span);
     }
     return plan;
   }
@@ -219,7 +219,7 @@ final class TrafficShape {
             confirmLoads == ConfirmLoads.AUTO ? "" : ", confirms " + confirmLoads,
             deletesOwnKey ? ", deletes its own key" : "",
             defersPuts ? "" : ", puts immediately",
-            updates ? ", " + thirdsInTransactions + " of 3 readers in transactions" : "",
+            updates ? ", " + transactionalThirds + " of 3 readers in transactions" : "",
             medianMillis,
             spread,
             capacity,

@@ -18,22 +18,22 @@ import java.util.concurrent.CompletableFuture;
 final class TrafficSource {
   private record Query(long workNanos, Runnable read, CompletableFuture<Boolean> done) {}
 
-  private final Clockwork clockwork;
+  private final Scheduler scheduler;
   private final long timeoutNanos;
   private final Queue<Query> queue = new ArrayDeque<>();
-  private int free;
+  private int freeSlots;
   long stalledFrom;
   long stalledUntil;
   long downUntil;
 
-  TrafficSource(Clockwork clockwork, TrafficShape shape) {
-    this.clockwork = clockwork;
+  TrafficSource(Scheduler scheduler, TrafficShape shape) {
+    this.scheduler = scheduler;
     this.timeoutNanos = shape.timeoutMillis * 1_000_000L;
-    this.free = shape.capacity;
+    this.freeSlots = shape.capacity;
   }
 
   void stall(long nanos) {
-    stalledFrom = clockwork.now();
+    stalledFrom = scheduler.now();
     stalledUntil = stalledFrom + nanos;
   }
 
@@ -44,12 +44,12 @@ final class TrafficSource {
    */
   CompletableFuture<Boolean> query(long workNanos, Runnable read) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    if (clockwork.now() < downUntil) {
-      clockwork.after(
+    if (scheduler.now() < downUntil) {
+      scheduler.after(
           TrafficShape.SHORTEST_LOAD_NANOS,
           () -> done.completeExceptionally(new ConnectException()));
     } else {
-      clockwork.after(timeoutNanos, () -> done.completeExceptionally(new SQLTimeoutException()));
+      scheduler.after(timeoutNanos, () -> done.completeExceptionally(new SQLTimeoutException()));
       queue.add(new Query(workNanos, read, done));
       runQueued();
     }
@@ -57,16 +57,16 @@ final class TrafficSource {
   }
 
   private void runQueued() {
-    while (free > 0 && !queue.isEmpty()) {
+    while (freeSlots > 0 && !queue.isEmpty()) {
       Query query = queue.remove();
       if (!query.done.isDone()) {
-        free--;
+        freeSlots--;
         query.read.run();
-        long stall = Math.max(0, stalledUntil - clockwork.now());
-        clockwork.after(stall + query.workNanos, () -> query.done.complete(true));
+        long stall = Math.max(0, stalledUntil - scheduler.now());
+        scheduler.after(stall + query.workNanos, () -> query.done.complete(true));
         query.done.whenComplete(
             (done, failure) -> {
-              free++;
+              freeSlots++;
               runQueued();
             });
       }

@@ -15,8 +15,8 @@ import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.simulation.TrafficCall.Arrival;
 import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
-import dev.paddock.simulation.Transaction.Script;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.KeyState;
 import dev.paddock.testkit.RedisRequest;
@@ -50,7 +50,7 @@ final class TrafficWorld extends FleetWorld {
   final PermitShortages shortages = new PermitShortages();
   final TrafficSource source;
   final TrafficHistory history = new TrafficHistory();
-  final Saves saves = new Saves(this);
+  final ExternalWriter writer = new ExternalWriter(this);
   final Updates updates = new Updates(this);
   final boolean isControl;
 
@@ -67,14 +67,14 @@ final class TrafficWorld extends FleetWorld {
 
   /** Creates a run. The load limit has its own random stream, so it does not change the traffic. */
   static TrafficWorld of(
-      Worlds kind, long seed, UnaryOperator<Plan> cut, boolean traced, boolean isControl) {
+      Worlds kind, long seed, UnaryOperator<Plan> planFilter, boolean traced, boolean isControl) {
     SplittableRandom own = new SplittableRandom(~seed);
-    TrafficLimit limit = kind == Worlds.PERMITS ? TrafficLimit.draw(own) : null;
-    Incident incident = limit != null && own.nextBoolean() ? Incident.draw(own, limit) : null;
+    TrafficLimit limit = kind == Worlds.PERMITS ? TrafficLimit.generate(own) : null;
+    Incident incident = limit != null && own.nextBoolean() ? Incident.generate(own, limit) : null;
     if (limit != null && incident != null && !incident.hasSlowKeys()) {
       limit = limit.sharedBy(TrafficShape.pick(own, List.of(1, 1, 1, 3, 12)));
     }
-    return of(kind, seed, incident, limit, cut, traced, isControl);
+    return of(kind, seed, incident, limit, planFilter, traced, isControl);
   }
 
   /** Creates a run of a given incident. The seed decides only when and where its calls arrive. */
@@ -87,16 +87,17 @@ final class TrafficWorld extends FleetWorld {
       long seed,
       @Nullable Incident incident,
       @Nullable TrafficLimit limit,
-      UnaryOperator<Plan> cut,
+      UnaryOperator<Plan> planFilter,
       boolean traced,
       boolean isControl) {
     SplittableRandom random = new SplittableRandom(seed);
-    Draws draws = new Draws(Worlds.TRAFFIC, random.split());
+    RandomChoices choices = new RandomChoices(Worlds.TRAFFIC, random.split());
     TrafficShape shape =
         incident == null ? new TrafficShape(kind, random.split()) : new TrafficShape(incident);
     SplittableRandom steps = random.split();
-    Plan plan = cut.apply(hasSaves(kind) ? SavePlans.draw(shape, steps) : shape.plan(steps));
-    Setup setup = new Setup(seed, plan, random, draws, new CacheSettings(draws, true));
+    Plan plan =
+        planFilter.apply(hasSaves(kind) ? SavePlans.generate(shape, steps) : shape.plan(steps));
+    Setup setup = new Setup(seed, plan, random, choices, new CacheSettings(choices, true));
     return new TrafficWorld(kind, setup, shape, limit, traced, isControl);
   }
 
@@ -116,7 +117,7 @@ final class TrafficWorld extends FleetWorld {
     this.shape = shape;
     this.limit = limit;
     this.isControl = isControl;
-    source = new TrafficSource(clockwork, shape);
+    source = new TrafficSource(scheduler, shape);
   }
 
   /** Runs the same plan without Paddock. */
@@ -163,7 +164,9 @@ final class TrafficWorld extends FleetWorld {
 
   @Override
   String inputs() {
-    return super.inputs() + describe() + shape.arrival(random, "sample", 0, shape.drawKey(random));
+    return super.inputs()
+        + describe()
+        + shape.arrival(random, "sample", 0, shape.randomKey(random));
   }
 
   private String describe() {
@@ -178,10 +181,10 @@ final class TrafficWorld extends FleetWorld {
       callOnce("warm-up" + i, i / cacheCount(), "c::warm" + i);
       awaitAnswers();
     }
-    isWarm = shape.warm && history.calls.stream().allMatch(TrafficCall::loads);
+    isWarm = shape.warm && history.calls.stream().allMatch(TrafficCall::ranLoad);
     history.calls.clear();
     if (shape.deletesOwnKey) {
-      saves.letMethodDelete(TrafficShape.key(0));
+      writer.letMethodDelete(TrafficShape.key(0));
     }
   }
 
@@ -202,7 +205,7 @@ final class TrafficWorld extends FleetWorld {
       shape.incident.perform(this, step, own);
       return;
     }
-    int key = shape.drawKey(own);
+    int key = shape.randomKey(own);
     switch (step.kind()) {
       case GET -> stream(step, own);
       case GET_MANY -> {
@@ -224,7 +227,7 @@ final class TrafficWorld extends FleetWorld {
         if (shape.updates && (shape.ordinary || own.nextInt(4) > 0)) {
           updates.begin(step, own);
         } else {
-          saves.begin(TrafficShape.key((int) step.amount()), own);
+          writer.begin(TrafficShape.key((int) step.amount()), own);
         }
       }
       case PUT -> write(TrafficShape.key(key), "put" + step.number());
@@ -241,32 +244,32 @@ final class TrafficWorld extends FleetWorld {
     double perSecond = 2 + (double) step.amount() / 30;
     int index = 0;
     for (long at = 0; at < step.spanMicros() * 1_000; index++) {
-      read(at, arrival(step, index, own.nextInt(shape.processes), shape.drawKey(own), own), own);
+      read(at, arrival(step, index, own.nextInt(shape.processes), shape.randomKey(own), own), own);
       at += (long) (1e9 * own.nextExponential() / perSecond);
     }
   }
 
   private void read(long delayNanos, Arrival arrival, SplittableRandom own) {
-    if (shape.updates && own.nextInt(3) < shape.thirdsInTransactions) {
+    if (shape.updates && own.nextInt(3) < shape.transactionalThirds) {
       transact(delayNanos, updates.reader(own), List.of(arrival));
     } else {
       arrive(delayNanos, arrival);
     }
   }
 
-  void transact(long delayNanos, Script script, List<Arrival> reads) {
+  void transact(long delayNanos, Behavior behavior, List<Arrival> reads) {
     int process = reads.get(0).process();
-    later(delayNanos, process, () -> app(process).transaction(script, reads));
+    scheduleCalls(delayNanos, process, () -> app(process).transaction(behavior, reads));
   }
 
   void arrive(long delayNanos, Arrival arrival) {
-    later(delayNanos, arrival.process(), () -> app(arrival.process()).call(arrival));
+    scheduleCalls(delayNanos, arrival.process(), () -> app(arrival.process()).call(arrival));
   }
 
-  private void later(long delayNanos, int process, Runnable calls) {
+  private void scheduleCalls(long delayNanos, int process, Runnable calls) {
     Pod pod = pods.get(process);
     pod.unanswered++;
-    clockwork.after(
+    scheduler.after(
         delayNanos,
         () -> {
           calls.run();
@@ -286,8 +289,9 @@ final class TrafficWorld extends FleetWorld {
       Collections.shuffle(arrivals, new Random(own.nextLong()));
       long rest = own.nextLong(own.nextBoolean() ? 50_000_000L : 5_000_000_000L);
       boolean commits = own.nextInt(5) > 0;
-      Script script = new Script(Change.NONE, shape.updates, shape.defersPuts, 0, rest, commits);
-      transact(own.nextLong(100_000_000L), script, arrivals);
+      Behavior behavior =
+          new Behavior(Change.NONE, shape.updates, shape.defersPuts, 0, rest, commits);
+      transact(own.nextLong(100_000_000L), behavior, arrivals);
     }
   }
 
@@ -306,29 +310,29 @@ final class TrafficWorld extends FleetWorld {
     }
     for (int tenant = 0; tenant < 2; tenant++) {
       if (value == null) {
-        command("DEL", storedAt(key, tenant));
+        command("DEL", redisKey(key, tenant));
       } else {
-        command("SET", storedAt(key, tenant), value, "PX", TrafficApp.TTL.toMillis());
+        command("SET", redisKey(key, tenant), value, "PX", TrafficApp.TTL.toMillis());
       }
     }
     if (value == null && !server().isReadOnly()) {
-      receipts(key).evicted();
+      receipts(key).onEvicted();
     }
-    history.wrote(key, new TrafficHistory.Write(clockwork.now(), value != null));
+    history.recordWrite(key, new TrafficHistory.Write(scheduler.now(), value != null));
   }
 
   /** Whether a call has waited, and neither a fault of Redis nor the load limit explains that. */
   boolean waitsOnlyForLoads(TrafficCall call) {
     return call.waitEnd() - call.missed > TrafficHistory.SLACK
-        && history.isCalm(call.waitEnd())
-        && !shortages.mayHaveHeldUp(call);
+        && history.isFaultFree(call.waitEnd())
+        && !shortages.mayHaveDelayed(call);
   }
 
   ReceiptRules receipts(String key) {
     return receipts.computeIfAbsent(key, any -> new ReceiptRules(this, key));
   }
 
-  String storedAt(String key, int tenant) {
+  String redisKey(String key, int tenant) {
     return shape.tenants ? "tenant" + tenant + ":" + key : key;
   }
 
@@ -347,79 +351,80 @@ final class TrafficWorld extends FleetWorld {
   }
 
   @Override
-  boolean maySuffer(Step step) {
+  boolean mayInjectFault(Step step) {
     if (TrafficShape.REDIS_FAULTS.contains(step.kind())) {
-      history.redisFails(step, clockwork.now());
+      history.recordRedisFault(step, scheduler.now());
     }
     return true;
   }
 
   @Override
-  void suffer(Step step) {
+  void injectFault(Step step) {
     long nanos = step.spanMicros() * 1_000;
     switch (step.kind()) {
       case DATABASE_STALL -> source.stall(nanos);
-      case DATABASE_DOWN -> source.downUntil = clockwork.now() + nanos;
+      case DATABASE_DOWN -> source.downUntil = scheduler.now() + nanos;
       default -> network.stall(nanos);
     }
   }
 
   @Override
-  void executing(RedisRequest request) {
-    if (Texts.name(request).equals("GET_OR_ACQUIRE")) {
-      receipts(Texts.text(request.keys().get(0))).before();
-    } else if (REMOVALS.contains(Texts.name(request)) && !server().isReadOnly()) {
-      removing(request);
+  void beforeCommand(RedisRequest request) {
+    if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
+      receipts(RedisText.text(request.keys().get(0))).before();
+    } else if (REMOVALS.contains(RedisText.name(request)) && !server().isReadOnly()) {
+      beforeRemoval(request);
     }
   }
 
   @Override
-  void executed(RedisRequest request, @Nullable Object reply) {
+  void afterCommand(RedisRequest request, @Nullable Object reply) {
     TrafficApp app = apps.get(request.client());
-    if (Texts.name(request).equals("PERMITS")) {
-      shortages.after(request, reply, clockwork.now());
+    if (RedisText.name(request).equals("PERMITS")) {
+      shortages.after(request, reply, scheduler.now());
     } else if (app != null && !request.keys().isEmpty()) {
-      String key = Texts.text(request.keys().get(0));
+      String key = RedisText.text(request.keys().get(0));
       hedges
-          .computeIfAbsent(key, any -> new HedgeRules(this, process -> mayOvertake(process, key)))
+          .computeIfAbsent(
+              key, any -> new HedgeRules(this, process -> mayTakeOverEarly(process, key)))
           .after(request, reply);
       if (!shape.tenants) {
         receipts(key).after(request, reply);
       }
-      if (Texts.name(request).equals("GET_OR_ACQUIRE")) {
-        app.asked.put(key, clockwork.now());
+      if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
+        app.lastLeaseRequests.put(key, scheduler.now());
       }
     }
   }
 
   /** Records that an application deletes a value, its lease record, or both. */
-  private void removing(RedisRequest request) {
-    String last = Texts.text(request.keys().get(request.keys().size() - 1));
+  private void beforeRemoval(RedisRequest request) {
+    String last = RedisText.text(request.keys().get(request.keys().size() - 1));
     boolean isLease = last.startsWith("pdk:");
     String key = isLease ? last.substring(last.indexOf("}:") + 2) : last;
     if (isLease) {
-      history.revoked(key, clockwork.now());
+      history.recordRevocation(key, scheduler.now());
     } else if (request.keys().size() > 1) {
-      history.wrote(key, new TrafficHistory.Write(clockwork.now(), false));
+      history.recordWrite(key, new TrafficHistory.Write(scheduler.now(), false));
     } else {
-      saves.deleting(key);
+      writer.beforeDelete(key);
       return;
     }
-    receipts(key).evicted();
+    receipts(key).onEvicted();
   }
 
   /** Returns whether a read-write transaction is asking for a key that may be in doubt. */
-  private boolean mayOvertake(int process, String key) {
-    long now = clockwork.now();
-    return receipts(key).notices.mayBeInDoubt(process, now, now)
+  private boolean mayTakeOverEarly(int process, String key) {
+    long now = scheduler.now();
+    return receipts(key).doubts.mayBeInDoubt(process, now, now)
         && history.calls.stream()
             .filter(call -> call.mayWrite() && call.arrival.process() == process)
             .filter(call -> call.arrival.key().equals(key))
-            .anyMatch(call -> call.waitsAt(now) || !history.isCalm(now));
+            .anyMatch(call -> call.waitsAt(now) || !history.isFaultFree(now));
   }
 
   @Override
-  void forgot(int server, boolean rolledBack) {}
+  void onDataLost(int server, boolean rolledBack) {}
 
   /** Waits for recovery, sends a last herd to the hot key, and checks the whole history. */
   @Override
@@ -429,7 +434,7 @@ final class TrafficWorld extends FleetWorld {
     if (isControl) {
       return;
     }
-    history.recovered = clockwork.now();
+    history.recovered = scheduler.now();
     write(TrafficShape.key(0), null);
     for (int i = 0; i < 2 * shape.processes; i++) {
       callOnce("last" + i, i % shape.processes, TrafficShape.key(0));
@@ -443,7 +448,7 @@ final class TrafficWorld extends FleetWorld {
     }
     pause(Duration.ofSeconds(1));
     for (String key : history.keys()) {
-      TrafficHistory.OfKey ofKey = history.of(key);
+      TrafficHistory.KeyHistory ofKey = history.of(key);
       if (shape.updates) {
         new UpdateRules(this, key).check();
         new SharingRules(this, ofKey).checkAnswers();

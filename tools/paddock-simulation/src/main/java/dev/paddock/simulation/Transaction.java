@@ -31,17 +31,17 @@ final class Transaction {
    * @param mayWrite false if it is read-only
    * @param defersPuts whether its puts wait for the commit
    * @param pauseNanos the time before each read that follows a change
-   * @param restNanos the time from its last read to its end
+   * @param endDelayNanos the time from its last read to its end
    */
-  record Script(
+  record Behavior(
       Change change,
       boolean mayWrite,
       boolean defersPuts,
       long pauseNanos,
-      long restNanos,
+      long endDelayNanos,
       boolean commits) {}
 
-  final Script script;
+  final Behavior behavior;
 
   /** Completes with true on commit, and with false on rollback. */
   final CompletableFuture<Boolean> committed = new CompletableFuture<>();
@@ -60,11 +60,11 @@ final class Transaction {
 
   long ended = TrafficCall.NEVER;
 
-  Transaction(Script script) {
-    this.script = script;
+  Transaction(Behavior behavior) {
+    this.behavior = behavior;
   }
 
   boolean hasEvicted(String key) {
-    return script.change == Change.EVICTS && changes.containsKey(key);
+    return behavior.change == Change.EVICTS && changes.containsKey(key);
   }
 }

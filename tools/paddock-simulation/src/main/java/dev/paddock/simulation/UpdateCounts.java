@@ -6,8 +6,8 @@ package dev.paddock.simulation;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
-import dev.paddock.simulation.Transaction.Script;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -44,9 +44,9 @@ final class UpdateCounts {
               .thenComparing(Row::defersPuts)
               .thenComparing(row -> !row.commits));
 
-  void add(Script script, boolean oldRead, boolean wrongKey) {
+  void add(Behavior behavior, boolean oldRead, boolean wrongKey) {
     counts.merge(
-        new Row(script.change(), script.defersPuts(), script.commits()),
+        new Row(behavior.change(), behavior.defersPuts(), behavior.commits()),
         new Count(1, oldRead ? 1 : 0, wrongKey ? 1 : 0),
         Count::plus);
   }
@@ -66,7 +66,7 @@ final class UpdateCounts {
         .reduce(NONE, Count::plus);
   }
 
-  List<String> linesBeside(UpdateCounts control) {
+  List<String> comparisonLines(UpdateCounts control) {
     List<String> lines = new ArrayList<>();
     lines.add("Transactions that change a row and read it back, with default settings:");
     lines.add("                   old reads        wrong keys");
@@ -80,7 +80,7 @@ final class UpdateCounts {
     return lines;
   }
 
-  String jsonBeside(UpdateCounts control) {
+  String comparisonJson(UpdateCounts control) {
     String pattern =
         "{\"rounds\":%d,\"paddockOldReads\":%d,\"controlOldReads\":%d,\"paddockWrongKeys\":%d,"
             + "\"controlWrongKeys\":%d,\"change\":\"%s\",";

@@ -31,19 +31,19 @@ import dev.paddock.simulation.TrafficCall.Ending;
 final class UpdateRules {
   private final TrafficWorld world;
   private final TrafficHistory history;
-  private final TrafficHistory.OfKey key;
-  private final Notices notices;
+  private final TrafficHistory.KeyHistory key;
+  private final DoubtTracker doubts;
 
   UpdateRules(TrafficWorld world, String key) {
     this.world = world;
     this.history = world.history;
     this.key = history.of(key);
-    this.notices = world.receipts(key).notices;
+    this.doubts = world.receipts(key).doubts;
   }
 
   void check() {
     for (TrafficCall call : key.calls()) {
-      if (call.missed != NEVER && call.stayed()) {
+      if (call.missed != NEVER && call.awaitedResult()) {
         checkOwnLoad(call);
         checkNotShared(call);
       }
@@ -55,7 +55,7 @@ final class UpdateRules {
   }
 
   private boolean isInDoubt(TrafficCall call, long time) {
-    return call.mayWrite() && notices.isInDoubt(call.arrival.process(), time);
+    return call.mayWrite() && doubts.isInDoubt(call.arrival.process(), time);
   }
 
   /** Returns whether the load's transaction evicted the key, or its grant reported a delete. */
@@ -66,19 +66,19 @@ final class UpdateRules {
   /** Checks I38. A transaction must load for itself, because no other query sees its change. */
   private void checkOwnLoad(TrafficCall call) {
     boolean due = call.hasEvicted() || isInDoubt(call, call.missed);
-    if (!call.loads()
+    if (!call.ranLoad()
         && (due || (isInDoubt(call, call.answered) && call.answer instanceof String))) {
       world.violate(Invariant.I38, call + " got " + call.answer + " from another load");
-    } else if (due && call.loadStart - call.missed > SLACK && history.isCalm(call.loadStart)) {
+    } else if (due && call.loadStart - call.missed > SLACK && history.isFaultFree(call.loadStart)) {
       world.violate(Invariant.I38, call + " waited before its own load");
     }
   }
 
   private void checkNotShared(TrafficCall call) {
-    TrafficCall from = call.loads() ? null : history.loadOf(call.answer);
+    TrafficCall from = call.ranLoad() ? null : history.loadOf(call.answer);
     if (from != null
         && isInDoubt(from, from.missed)
-        && history.isCalm(call.answered)
+        && history.isFaultFree(call.answered)
         && !key.isRevoked(from.released, call.answered)) {
       world.violate(Invariant.I41, call + " missed, and got the value of the transaction " + from);
     }
@@ -89,16 +89,16 @@ final class UpdateRules {
       TrafficCall from = history.loadOf(call.answer);
       if (own.transaction == call.transaction
           && call.start >= own.released
-          && history.isCalm(call.answered)
+          && history.isFaultFree(call.answered)
           && from != null
-          && mustGiveWay(from, own)) {
+          && mustBeReplacedBy(from, own)) {
         world.violate(Invariant.I39, call + " read " + call.answer + " after its own load");
       }
     }
   }
 
   /** Returns whether the transaction's put must replace the other value, as without Paddock. */
-  private boolean mustGiveWay(TrafficCall other, TrafficCall own) {
+  private boolean mustBeReplacedBy(TrafficCall other, TrafficCall own) {
     return other.transaction != own.transaction
         && other.released < own.released - SLACK
         && (isKnownWriter(own) || hasOvertaken(own, other));
@@ -115,7 +115,7 @@ final class UpdateRules {
   private boolean isLastInDoubt(TrafficCall own) {
     return isInDoubt(own, own.missed)
         && key.calls().stream()
-            .filter(other -> !other.equals(own) && (other.loads() || !other.stayed()))
+            .filter(other -> !other.equals(own) && (other.ranLoad() || !other.awaitedResult()))
             .noneMatch(
                 other ->
                     other.missed <= own.released + SLACK && other.waitEnd() >= own.missed - SLACK);
@@ -127,14 +127,14 @@ final class UpdateRules {
       return;
     }
     Transaction transaction = requireNonNull(own.transaction);
-    if (!history.isCalm(transaction.ended + SLACK)) {
+    if (!history.isFaultFree(transaction.ended + SLACK)) {
       return;
     }
-    if (!transaction.script.commits()
+    if (!transaction.behavior.commits()
         && cached.equals(own)
         && (own.hasEvicted() || isLastInDoubt(own))) {
       world.violate(Invariant.I40, "the value of " + own + " outlasted its rollback");
-    } else if (own.ending == Ending.VALUE && mustGiveWay(cached, own)) {
+    } else if (own.ending == Ending.VALUE && mustBeReplacedBy(cached, own)) {
       world.violate(Invariant.I39, "the value of " + cached + " outlasted the put of " + own);
     }
   }

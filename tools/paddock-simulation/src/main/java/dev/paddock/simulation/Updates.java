@@ -5,8 +5,8 @@
 package dev.paddock.simulation;
 
 import dev.paddock.simulation.TrafficCall.Arrival;
+import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
-import dev.paddock.simulation.Transaction.Script;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -30,13 +30,13 @@ final class Updates {
   }
 
   /** Generates a read-write transaction that only reads. */
-  Script reader(SplittableRandom random) {
-    return script(Change.NONE, random.nextInt(world.shape.ordinary ? 20 : 5) > 0, random);
+  Behavior reader(SplittableRandom random) {
+    return behavior(Change.NONE, random.nextInt(world.shape.ordinary ? 20 : 5) > 0, random);
   }
 
-  private Script script(Change change, boolean commits, SplittableRandom random) {
+  private Behavior behavior(Change change, boolean commits, SplittableRandom random) {
     long pause = change == Change.NONE ? 0 : random.nextLong(50 * MILLI);
-    return new Script(
+    return new Behavior(
         change, true, world.shape.defersPuts, pause, random.nextLong(50 * MILLI), commits);
   }
 
@@ -45,19 +45,19 @@ final class Updates {
     int key = (int) step.amount();
     int process = random.nextInt(world.shape.processes);
     Change change = random.nextBoolean() ? Change.EVICTS : Change.DELETES;
-    Script script = script(change, random.nextInt(3) > 0, random);
+    Behavior behavior = behavior(change, random.nextInt(3) > 0, random);
     List<Arrival> reads = new ArrayList<>();
     for (int i = random.nextInt(1, 3); i > 0; i--) {
       reads.add(world.shape.arrival(random, "update" + step.number() + "." + i, process, key));
     }
-    world.transact(0, script, reads);
-    world.clockwork.after(
-        Saves.QUIET_NANOS,
+    world.transact(0, behavior, reads);
+    world.scheduler.after(
+        ExternalWriter.CHECK_DELAY_NANOS,
         () ->
             counts.add(
-                script,
+                behavior,
                 reads.stream().anyMatch(this::lacksOwnChange),
-                world.saves.isOld(TrafficShape.key(key))));
+                world.writer.isOld(TrafficShape.key(key))));
   }
 
   private boolean lacksOwnChange(Arrival read) {

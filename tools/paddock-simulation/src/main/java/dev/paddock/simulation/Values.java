@@ -36,28 +36,28 @@ final class Values {
   private static final long DRIFT_MILLIS = 50;
 
   private final World world;
-  private final Draws draws;
+  private final RandomChoices choices;
   private final CacheSettings settings;
-  private final boolean gaps;
+  private final boolean hasAbsentRows;
   private final Duration adoptedTtl;
   private final Map<String, Expected> expected = new HashMap<>();
   private final Map<String, Long> latestStarts = new HashMap<>();
-  private int made;
+  private int sequence;
 
   /** Returns whether a value may be stored, and the allowed range of its TTL. */
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
 
-  Values(World world, Draws draws, CacheSettings settings) {
+  Values(World world, RandomChoices choices, CacheSettings settings) {
     this.world = world;
-    this.draws = draws;
+    this.choices = choices;
     this.settings = settings;
-    gaps = draws.random.nextInt(3) == 0;
-    adoptedTtl = draws.zeroOrMillis(100, 4_000);
+    hasAbsentRows = choices.random.nextInt(3) == 0;
+    adoptedTtl = choices.zeroOrMillis(100, 4_000);
   }
 
   /** Returns whether the source has no row at this version. */
   boolean isAbsent(long version) {
-    return gaps && version % 3 == 0;
+    return hasAbsentRows && version % 3 == 0;
   }
 
   static long versionOf(String value) {
@@ -74,7 +74,7 @@ final class Values {
 
       @Override
       public String decode(byte[] payload) {
-        String text = Texts.text(settings.adopted ? AdoptedForm.bytes(payload) : payload);
+        String text = RedisText.text(settings.adopted ? AdoptedForm.bytes(payload) : payload);
         if (text.charAt(0) != '0' + schema) {
           world.violate(Invariant.I15, "the codec of schema " + schema + " was given " + text);
         }
@@ -89,14 +89,14 @@ final class Values {
   }
 
   String foreign(long version) {
-    return FOREIGN + version + "#" + ++made;
+    return FOREIGN + version + "#" + ++sequence;
   }
 
   @Nullable String put(long version, CacheConfiguration<?, ?> config, CallOptions<?, ?> options) {
     if (isAbsent(version)) {
       return null;
     }
-    String value = "v" + version + "#" + ++made;
+    String value = "v" + version + "#" + ++sequence;
     expect(value, true, config, options.timeToLive(), staleWindow(config));
     return value;
   }
@@ -114,11 +114,11 @@ final class Values {
       boolean plain) {
     String stale = context.staleValue();
     if (settings.tagged && options.tags().isEmpty()) {
-      draws.use("LoadContext.tags");
+      choices.use("LoadContext.tags");
       context.tags(CacheSettings.TAG);
     }
     if (isAbsent(version)) {
-      if (draws.on("LoadContext.markAbsent")) {
+      if (choices.chance("LoadContext.markAbsent")) {
         context.markAbsent();
         return "v0#ignored";
       }
@@ -127,7 +127,7 @@ final class Values {
     if (stale != null
         && versionOf(stale) == version
         && !settings.adopted
-        && draws.on("LoadContext.notModified")) {
+        && choices.chance("LoadContext.notModified")) {
       // From here on two loads store this value, each with its own TTL.
       expected.put(stale, new Expected(true, 1, Long.MAX_VALUE));
       latestStarts.remove(stale);
@@ -136,20 +136,20 @@ final class Values {
     }
     Duration ttl = options.timeToLive();
     Duration window = staleWindow(config);
-    if (!plain && draws.rarely("LoadContext.timeToLive")) {
-      ttl = draws.millis(50, 3_000);
+    if (!plain && choices.rareChance("LoadContext.timeToLive")) {
+      ttl = choices.millis(50, 3_000);
       context.timeToLive(ttl);
     }
-    if (draws.rarely("LoadContext.serveStaleFor")) {
-      window = Duration.ofMillis(draws.random.nextLong(window.toMillis() + 1));
+    if (choices.rareChance("LoadContext.serveStaleFor")) {
+      window = Duration.ofMillis(choices.random.nextLong(window.toMillis() + 1));
       context.serveStaleFor(window);
     }
-    boolean skipped = !plain && draws.rarely("LoadContext.skipCaching");
+    boolean skipped = !plain && choices.rareChance("LoadContext.skipCaching");
     if (skipped) {
       context.skipCaching();
     }
-    boolean large = !plain && draws.random.nextInt(5) == 0;
-    String value = "v" + version + "#" + ++made + (large ? "-".repeat(LARGE) : "");
+    boolean large = !plain && choices.random.nextInt(5) == 0;
+    String value = "v" + version + "#" + ++sequence + (large ? "-".repeat(LARGE) : "");
     expect(
         value,
         !skipped && !options.isBypassed() && value.length() < config.maxValueBytes(),
@@ -163,7 +163,7 @@ final class Values {
    * Records the latest load start that a value may be stored with. Older releases rely on that time
    * alone for tag invalidation.
    */
-  @Nullable String startedBy(long serverMillis, @Nullable String value) {
+  @Nullable String expectStartBy(long serverMillis, @Nullable String value) {
     if (value != null && settings.tagged) {
       latestStarts.put(value, serverMillis + DRIFT_MILLIS);
     }
@@ -192,17 +192,17 @@ final class Values {
 
   /** Checks a request that stores a value, under any key. */
   void check(RedisRequest request) {
-    String name = Texts.name(request);
+    String name = RedisText.name(request);
     if (!name.equals("PUT") && !name.endsWith("FILL")) {
       return;
     }
     int at = name.equals("PUT") ? 0 : 1;
-    String stored = Texts.arg(request, at);
+    String stored = RedisText.arg(request, at);
     if (settings.adopted ? stored.isEmpty() : stored.charAt(10) == 'N') {
       return;
     }
     String value = (settings.adopted ? stored : payload(stored)).substring(1);
-    long ttl = Long.parseLong(Texts.arg(request, at + 1));
+    long ttl = Long.parseLong(RedisText.arg(request, at + 1));
     Expected wanted = expected.get(value);
     if (wanted == null || !wanted.storable) {
       world.violate(Invariant.I15, name + " of " + value + ", which must not be stored");
@@ -224,7 +224,7 @@ final class Values {
     }
     try (InputStream in =
         new InflaterInputStream(new ByteArrayInputStream(payload.getBytes(ISO_8859_1)))) {
-      return Texts.text(in.readAllBytes());
+      return RedisText.text(in.readAllBytes());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

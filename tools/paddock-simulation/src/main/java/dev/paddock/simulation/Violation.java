@@ -7,14 +7,14 @@ package dev.paddock.simulation;
 import java.time.Duration;
 
 /** A violated invariant, with a description and the virtual time of the violation. */
-record Violation(Invariant invariant, String what, long atNanos) {
+record Violation(Invariant invariant, String description, long atNanos) {
   @Override
   public String toString() {
     return invariant
         + " ("
         + invariant.text()
         + "): "
-        + what
+        + description
         + ", after "
         + Duration.ofNanos(atNanos).toMillis()
         + " ms";

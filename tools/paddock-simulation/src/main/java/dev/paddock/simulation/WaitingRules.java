@@ -21,10 +21,10 @@ final class WaitingRules {
 
   private final TrafficWorld world;
   private final TrafficHistory history;
-  private final TrafficHistory.OfKey key;
+  private final TrafficHistory.KeyHistory key;
   private final Map<TrafficCall, Long> bypassEnds = new HashMap<>();
 
-  WaitingRules(TrafficWorld world, TrafficHistory.OfKey key) {
+  WaitingRules(TrafficWorld world, TrafficHistory.KeyHistory key) {
     this.world = world;
     this.history = world.history;
     this.key = key;
@@ -38,10 +38,10 @@ final class WaitingRules {
       }
     }
     for (TrafficCall load : key.loads()) {
-      if (!history.isCalm(load.loadStart)) {
-        checkRejoined(load);
-      } else if (!mayHaveQueuedBeside(load)) {
-        checkNeeded(load);
+      if (!history.isFaultFree(load.loadStart)) {
+        checkHedgeAfterOutage(load);
+      } else if (!mayBeQueuedDuplicate(load)) {
+        checkLoadNeeded(load);
       }
     }
   }
@@ -54,14 +54,14 @@ final class WaitingRules {
     int lost = 0;
     long from = call.missed;
     while (call.waitEnd() > from + SLACK) {
-      List<TrafficCall> awaited = key.others(call, from, from + SLACK).toList();
+      List<TrafficCall> awaited = key.otherLoads(call, from, from + SLACK).toList();
       if (awaited.isEmpty()) {
         world.violate(
             Invariant.I26, call + " waited at " + millis(from) + " although nobody loaded");
         return;
       }
       if (lost >= 2 && call.waitEnd() > from + 2 * SLACK && !world.shape.tenants) {
-        if (key.others(call, from, from + 2 * SLACK).noneMatch(call::isNear)) {
+        if (key.otherLoads(call, from, from + 2 * SLACK).noneMatch(call::sharesProcess)) {
           world.violate(Invariant.I26, call + " waited for other processes after two lost loads");
         }
       }
@@ -76,8 +76,8 @@ final class WaitingRules {
         // After another tenant's signal, a caller claims the key again and counts afresh.
         failures = 0;
       }
-      if (key.others(call, from - 1, from - 1)
-          .anyMatch(load -> load.isNear(call) && load.loadStart > before)) {
+      if (key.otherLoads(call, from - 1, from - 1)
+          .anyMatch(load -> load.sharesProcess(call) && load.loadStart > before)) {
         // The caller may now be waiting for a later load in its own process.
         continue;
       }
@@ -98,26 +98,27 @@ final class WaitingRules {
     return world.shape.tenants
         && (awaited.stream().anyMatch(this::isLost)
             || key.calls().stream()
-                .filter(other -> !other.isOfTenant(call) && !other.loads() && other.stayed())
+                .filter(
+                    other -> !other.sharesTenant(call) && !other.ranLoad() && other.awaitedResult())
                 .anyMatch(other -> other.waitsAt(end) && other.answered <= end + SLACK));
   }
 
   /** Returns whether a local hedge began as the load ended, so that waiters missed its outcome. */
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
-    return key.others(call, load.released - SLACK, load.released + SLACK)
-        .filter(hedge -> hedge.isNear(call) && hedge.loadStart >= load.released - SLACK)
+    return key.otherLoads(call, load.released - SLACK, load.released + SLACK)
+        .filter(hedge -> hedge.sharesProcess(call) && hedge.loadStart >= load.released - SLACK)
         .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
   /** Returns whether the waiters switched to a hedge that was lost, and missed this load's end. */
   private boolean hasLostHedge(TrafficCall load) {
-    return key.others(load, load.released - SLACK, load.released)
+    return key.otherLoads(load, load.released - SLACK, load.released)
         .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
   }
 
   /** Returns whether a hedge needed a confirming load, which takes over this load's waiters. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
-    return key.others(load, load.loadStart, load.released)
+    return key.otherLoads(load, load.loadStart, load.released)
         .anyMatch(
             hedge -> hedge.unconfirmed && hedge.released <= load.released && mayHedge(hedge, load));
   }
@@ -129,7 +130,7 @@ final class WaitingRules {
 
   /** Returns whether a load may be lost: it gives its waiters no value, veto or failure. */
   private boolean isLost(TrafficCall load) {
-    return load.ending == Ending.LEFT
+    return load.ending == Ending.CANCELLED
         || load.unconfirmed
         || key.isInvalidated(load, load.released + SLACK)
         // A signal lasts a millisecond, after which another tenant may get the lease.
@@ -138,20 +139,20 @@ final class WaitingRules {
 
   /** Checks that a load with a waiter is hedged once it is overdue (I29). */
   private void checkHedged(TrafficCall call) {
-    List<TrafficCall> running = key.others(call, call.missed, call.missed + SLACK).toList();
+    List<TrafficCall> running = key.otherLoads(call, call.missed, call.missed + SLACK).toList();
     if (running.size() == 1) {
       TrafficCall load = running.get(0);
-      long due = Math.max(call.missed, load.loadStart + longestPatience(world, load.loadStart));
+      long due = Math.max(call.missed, load.loadStart + maxHedgeDelay(world, load.loadStart));
       if (call.waitEnd() > due + SLACK
           && load.loadEnd > due + SLACK
-          && key.others(load, load.loadStart - SLACK, due + SLACK).findAny().isEmpty()) {
+          && key.otherLoads(load, load.loadStart - SLACK, due + SLACK).findAny().isEmpty()) {
         world.violate(Invariant.I29, "the overdue load of " + load + " was not hedged for " + call);
       }
     }
   }
 
   /** Returns the longest delay before the first hedge of a load that starts at the given time. */
-  private static long longestPatience(TrafficWorld world, long time) {
+  private static long maxHedgeDelay(TrafficWorld world, long time) {
     long longest = world.shape.medianMillis * 1_000_000L;
     for (TrafficCall load : world.history.calls) {
       longest = load.loadEnd <= time ? Math.max(longest, load.loadNanos()) : longest;
@@ -167,29 +168,29 @@ final class WaitingRules {
 
   /** Returns whether the call has deferred puts, so that it need not wait for the load's commit. */
   private static boolean mayStopWaitingForCommit(TrafficCall call, TrafficCall load) {
-    return call.holdsPuts && load.loadEnd <= call.loadStart;
+    return call.hasDeferredPuts && load.loadEnd <= call.loadStart;
   }
 
   /** Returns whether a load may have been justified when it was queued, long before it started. */
-  private boolean mayHaveQueuedBeside(TrafficCall call) {
-    return world.shortages.mayHaveHeldUp(call)
+  private boolean mayBeQueuedDuplicate(TrafficCall call) {
+    return world.shortages.mayHaveDelayed(call)
         && (key.isWritten(call.leased - SLACK, call.loadStart)
-            || key.calls().stream().anyMatch(other -> leavesBefore(other, call.loadStart))
-            || key.others(call, 0, call.loadStart)
-                .anyMatch(load -> load.isInVain() || isLost(load) || mayBeHedged(load)));
+            || key.calls().stream().anyMatch(other -> gaveUpBefore(other, call.loadStart))
+            || key.otherLoads(call, 0, call.loadStart)
+                .anyMatch(load -> load.yieldedNoValue() || isLost(load) || mayBeHedged(load)));
   }
 
   /** Returns whether a caller gave up by then. A queued load is dropped when all its callers do. */
-  private static boolean leavesBefore(TrafficCall call, long time) {
-    return (call.isTurnedAway() || !call.stayed()) && call.waitEnd() <= time;
+  private static boolean gaveUpBefore(TrafficCall call, long time) {
+    return (call.isRejected() || !call.awaitedResult()) && call.waitEnd() <= time;
   }
 
   /** Checks that a load that duplicates a running or successful one is justified (I10). */
-  private void checkNeeded(TrafficCall call) {
+  private void checkLoadNeeded(TrafficCall call) {
     long now = call.loadStart;
     List<TrafficCall> enough =
-        key.others(call, call.missed, now)
-            .filter(load -> load.isOfTenant(call) && !key.isInvalidated(load, now))
+        key.otherLoads(call, call.missed, now)
+            .filter(load -> load.sharesTenant(call) && !key.isInvalidated(load, now))
             .filter(
                 load ->
                     load.released > now
@@ -199,11 +200,11 @@ final class WaitingRules {
             .filter(
                 load ->
                     load.loadStart < now - SLACK
-                        || load.isNear(call)
+                        || load.sharesProcess(call)
                         || !followsLostLoads(load, List.of()))
             .toList();
     if (!enough.isEmpty()
-        && key.others(call, now - SLACK, now)
+        && key.otherLoads(call, now - SLACK, now)
             .noneMatch(load -> mayHedge(call, load) || mayStopWaitingForCommit(call, load))
         && !mayBypass(call)
         && !followsLostLoads(call, enough)) {
@@ -215,29 +216,31 @@ final class WaitingRules {
   private boolean holdsLease(TrafficCall load, long now) {
     // A bypassing load may start before the previous load's release has reached Redis.
     long from = load.loadStart - (mayBypass(load) || followsLostLoads(load, List.of()) ? SLACK : 0);
-    return key.others(load, from, now).allMatch(other -> other.released > now)
-        && !mayHaveQueuedBeside(load);
+    return key.otherLoads(load, from, now).allMatch(other -> other.released > now)
+        && !mayBeQueuedDuplicate(load);
   }
 
   /** Whether a veto or a second failure was recent, and not followed by a value in this process. */
   private boolean mayBypass(TrafficCall call) {
     long since = 0;
     for (TrafficCall load : key.loads()) {
-      if (load.ending == Ending.VALUE && load.isNear(call) && load.released + SLACK < call.missed) {
+      if (load.ending == Ending.VALUE
+          && load.sharesProcess(call)
+          && load.released + SLACK < call.missed) {
         since = load.released;
       }
     }
-    List<TrafficCall> inVain =
-        key.others(call, since - SLACK, call.loadStart)
-            .filter(load -> load.isInVain() && load.released <= call.loadStart)
+    List<TrafficCall> withoutValue =
+        key.otherLoads(call, since - SLACK, call.loadStart)
+            .filter(load -> load.yieldedNoValue() && load.released <= call.loadStart)
             .toList();
-    return inVain.stream()
+    return withoutValue.stream()
         .filter(load -> call.loadStart <= bypassEnd(load))
         .anyMatch(
             load ->
                 load.ending == Ending.UNSTORED
-                    || inVain.stream().anyMatch(other -> areConsecutive(load, other))
-                    || isSecondForAWaiter(load, call.loadStart));
+                    || withoutValue.stream().anyMatch(other -> areConsecutive(load, other))
+                    || isSecondFailureForWaiter(load, call.loadStart));
   }
 
   /**
@@ -249,7 +252,7 @@ final class WaitingRules {
         load,
         any -> {
           long start =
-              key.others(load, load.loadStart - 2 * SECOND, load.loadStart)
+              key.otherLoads(load, load.loadStart - 2 * SECOND, load.loadStart)
                   .filter(
                       other ->
                           key.isWritten(
@@ -268,13 +271,13 @@ final class WaitingRules {
   }
 
   /** Returns whether a waiter saw two loads fail, even with an invalidated value between them. */
-  private boolean isSecondForAWaiter(TrafficCall load, long now) {
+  private boolean isSecondFailureForWaiter(TrafficCall load, long now) {
     return key.calls().stream()
         .filter(waiter -> waiter.waitsAt(load.released))
         .anyMatch(
             waiter ->
-                key.others(load, waiter.missed, now)
-                    .filter(other -> other.isInVain() && other.released <= now)
+                key.otherLoads(load, waiter.missed, now)
+                    .filter(other -> other.yieldedNoValue() && other.released <= now)
                     .anyMatch(other -> waiter.waitsAt(other.released)));
   }
 
@@ -283,32 +286,33 @@ final class WaitingRules {
     long now = call.loadStart;
     boolean shares =
         world.shape.tenants
-            || beside.stream().noneMatch(load -> load.isNear(call) && load.loadStart > now - SLACK);
+            || beside.stream()
+                .noneMatch(load -> load.sharesProcess(call) && load.loadStart > now - SLACK);
     return shares
         && key.calls().stream()
-            .filter(waiter -> waiter.isNear(call) && waiter.missed <= now)
+            .filter(waiter -> waiter.sharesProcess(call) && waiter.missed <= now)
             .filter(waiter -> waiter.waitEnd() >= now - SLACK)
             .anyMatch(
                 waiter ->
-                    key.others(waiter, waiter.start, now)
+                    key.otherLoads(waiter, waiter.start, now)
                             .filter(load -> load.ending != Ending.VALUE || isLost(load))
                             .count()
                         >= 2);
   }
 
   /** Checks that after an outage, a waiter asks Redis before it hedges a local load (I29). */
-  private void checkRejoined(TrafficCall call) {
+  private void checkHedgeAfterOutage(TrafficCall call) {
     long now = call.loadStart;
     // The circuit breaker closes within a second and one timeout.
     long answering = history.faultsEnd + SECOND + world.settings.commandTimeout.toNanos();
-    if (!call.asked
-        && !world.shortages.mayHaveHeldUp(call)
-        && call.reading
+    if (!call.askedForLease
+        && !world.shortages.mayHaveDelayed(call)
+        && call.lastReadSucceeded
         && now > answering
         && !world.shape.tenants
-        && key.others(call, now, now).anyMatch(call::isNear)
-        && key.others(call, now, now).noneMatch(load -> mayStopWaitingForCommit(call, load))
-        && key.others(call, call.missed, now).allMatch(load -> load.released > now)) {
+        && key.otherLoads(call, now, now).anyMatch(call::sharesProcess)
+        && key.otherLoads(call, now, now).noneMatch(load -> mayStopWaitingForCommit(call, load))
+        && key.otherLoads(call, call.missed, now).allMatch(load -> load.released > now)) {
       world.violate(Invariant.I29, call + " hedged a load without asking Redis");
     }
   }
@@ -316,7 +320,7 @@ final class WaitingRules {
   /** Checks that a transaction with deferred puts waits only briefly for another's commit (I26). */
   static void checkCommitWaits(TrafficWorld world) {
     for (TrafficCall call : world.history.calls) {
-      if (call.holdsPuts && world.waitsOnlyForLoads(call)) {
+      if (call.hasDeferredPuts && world.waitsOnlyForLoads(call)) {
         long waited = commitWait(world, call);
         if (waited > BRIEF_COMMIT_WAIT) {
           world.violate(Invariant.I26, call + " waited for a commit for " + millis(waited));
@@ -333,7 +337,7 @@ final class WaitingRules {
         world
             .history
             .of(call.arrival.key())
-            .others(call, call.missed, call.waitEnd() - SLACK)
+            .otherLoads(call, call.missed, call.waitEnd() - SLACK)
             .mapToLong(load -> load.loadEnd)
             .reduce(call.missed, Math::max);
 

@@ -26,21 +26,21 @@ import org.jspecify.annotations.Nullable;
  * finishes and that no timer, subscription, load or lease is left.
  */
 abstract class World {
-  private static final double[] RATES = {0.997, 1.003, 0.999, 1.001, 1.0};
+  private static final double[] CLOCK_RATES = {0.997, 1.003, 0.999, 1.001, 1.0};
 
   final long seed;
   final Plan plan;
-  final Clockwork clockwork = new Clockwork();
+  final Scheduler scheduler = new Scheduler();
   final Trace trace;
   final Network network;
-  final Map<Kind, Long> injected = new EnumMap<>(Kind.class);
+  final Map<Kind, Long> faultCounts = new EnumMap<>(Kind.class);
   final List<InMemoryRedis> servers = new ArrayList<>();
   final SplittableRandom random;
   final int processCount;
-  private final InMemoryRedis.@Nullable Saved[] saved;
-  private final boolean ratesVary;
+  private final InMemoryRedis.@Nullable Saved[] snapshots;
+  private final boolean clocksDrift;
   private @Nullable Violation violation;
-  private int made;
+  private int sequence;
 
   World(
       long seed,
@@ -53,13 +53,14 @@ abstract class World {
     this.plan = plan;
     this.processCount = processes;
     this.random = random;
-    this.trace = new Trace(traced, clockwork);
-    this.network = new Network(clockwork, random.split(), plan, injected, processes, serverCount);
-    this.ratesVary = plan.has(Kind.RATE);
-    if (ratesVary) {
-      injected.put(Kind.RATE, 1L);
+    this.trace = new Trace(traced, scheduler);
+    this.network =
+        new Network(scheduler, random.split(), plan, faultCounts, processes, serverCount);
+    this.clocksDrift = plan.has(Kind.RATE);
+    if (clocksDrift) {
+      faultCounts.put(Kind.RATE, 1L);
     }
-    this.saved = new InMemoryRedis.Saved[serverCount];
+    this.snapshots = new InMemoryRedis.Saved[serverCount];
     for (int i = 0; i < serverCount; i++) {
       addServer(i);
     }
@@ -71,18 +72,20 @@ abstract class World {
         request -> {
           RequestFate fate =
               network.fate(slot(request.client()), index, request, () -> isRepeatable(request));
-          return fate.repeatedAfter() == null || mayArriveTwice(request) ? fate : once(fate);
+          return fate.repeatedAfter() == null || mayArriveTwice(request)
+              ? fate
+              : withoutDuplicate(fate);
         });
     servers.add(server);
   }
 
-  private static RequestFate once(RequestFate fate) {
+  private static RequestFate withoutDuplicate(RequestFate fate) {
     return new RequestFate(
         fate.requestDelay(), fate.executed(), null, fate.replyDelay(), fate.answer());
   }
 
   private double rate() {
-    return ratesVary ? RATES[random.nextInt(RATES.length)] : 1;
+    return clocksDrift ? CLOCK_RATES[random.nextInt(CLOCK_RATES.length)] : 1;
   }
 
   static int slot(String client) {
@@ -98,13 +101,13 @@ abstract class World {
   }
 
   /** Performs an application operation from the plan. */
-  abstract void operate(Step step);
+  abstract void runOperation(Step step);
 
   /** Injects a fault that is specific to this world. */
-  abstract void suffer(Step step);
+  abstract void injectFault(Step step);
 
   /** Returns whether the guarantees cover this fault now. If not, the fault is skipped. */
-  boolean maySuffer(Step step) {
+  boolean mayInjectFault(Step step) {
     return true;
   }
 
@@ -114,25 +117,25 @@ abstract class World {
   abstract Machine machine(int process);
 
   /** Called after a server has lost data or has been rolled back to older data. */
-  abstract void forgot(int server, boolean rolledBack);
+  abstract void onDataLost(int server, boolean rolledBack);
 
   /** Called just before a server's clock jumps. */
-  abstract void clockSteps(int server);
+  abstract void beforeClockJump(int server);
 
   /** Starts the processes. */
   abstract void start();
 
   /** Checks that all work finishes, after the faults have ended. */
-  abstract void settle();
+  abstract void runFinalChecks();
 
   Machine newMachine() {
     long wrong = random.nextInt(3) == 0 ? random.nextLong(-3_600_000, 3_600_000) : 0;
-    return new Machine(clockwork, random.split(), rate(), wrong);
+    return new Machine(scheduler, random.split(), rate(), wrong);
   }
 
   /** Returns a unique connection name, whose first letter identifies the process. */
   String connectionName(int process) {
-    return (char) ('A' + process) + "" + ++made;
+    return (char) ('A' + process) + "" + ++sequence;
   }
 
   /**
@@ -150,32 +153,32 @@ abstract class World {
     if (violation != null) {
       return violation;
     }
-    long base = clockwork.now();
+    long base = scheduler.now();
     long last = 0;
     for (Step step : plan.steps()) {
-      if (!Plan.isRate(step.kind())) {
-        clockwork.after(step.atMicros() * 1_000, () -> begin(step));
+      if (!Plan.isContinuous(step.kind())) {
+        scheduler.after(step.atMicros() * 1_000, () -> begin(step));
       }
       if (step.kind() == Kind.ROLLED_BACK) {
         long before = Math.max(0, step.atMicros() - step.spanMicros());
-        clockwork.after(before * 1_000, () -> save(step.who()));
+        scheduler.after(before * 1_000, () -> save(step.target()));
       }
       last = Math.max(last, step.atMicros() * 1_000);
     }
     long end = base + last + Duration.ofMillis(500).toNanos();
-    clockwork.runUntil(this::isOver, end);
+    scheduler.runUntil(this::hasViolation, end);
     if (violation == null) {
       heal();
-      clockwork.runUntil(this::isOver, network.quietNanos());
+      scheduler.runUntil(this::hasViolation, network.lastArrivalNanos());
     }
     if (violation == null) {
-      settle();
+      runFinalChecks();
     }
     return violation;
   }
 
   /** Like {@link #run}, but also reports an uncaught exception as a violation. */
-  @Nullable Violation runCaught() {
+  @Nullable Violation runCatching() {
     try {
       return run();
     } catch (RuntimeException | AssertionError e) {
@@ -185,7 +188,7 @@ abstract class World {
     }
   }
 
-  boolean isOver() {
+  boolean hasViolation() {
     return violation != null;
   }
 
@@ -195,20 +198,20 @@ abstract class World {
 
   void violate(Invariant invariant, String what) {
     if (violation == null) {
-      violation = new Violation(invariant, what, clockwork.now());
+      violation = new Violation(invariant, what, scheduler.now());
       trace.add("CHECK", () -> "VIOLATION " + invariant + ": " + what);
     }
   }
 
   private void heal() {
     trace.add("world", () -> "faults end here");
-    network.calm(true);
+    network.setFaultFree(true);
     for (int i = 0; i < servers.size(); i++) {
       servers.get(i).setReadOnly(false);
       servers.get(i).setOutOfMemory(false);
       network.down(i, -1_000);
       for (int process = 0; process < processCount; process++) {
-        network.cut(process, i, true, true, -1_000);
+        network.partition(process, i, true, true, -1_000);
       }
     }
     for (int process = 0; process < processCount; process++) {
@@ -217,29 +220,29 @@ abstract class World {
   }
 
   private void save(int server) {
-    saved[server] = servers.get(server).save();
+    snapshots[server] = servers.get(server).save();
     trace.add("server" + server, () -> "takes a snapshot for a later rollback");
   }
 
   private void count(Step step) {
-    injected.merge(step.kind(), 1L, Long::sum);
+    faultCounts.merge(step.kind(), 1L, Long::sum);
     trace.add("FAULT", step::toString);
   }
 
   private void begin(Step step) {
     if (!step.kind().isFault()) {
-      operate(step);
+      runOperation(step);
       return;
     }
-    if (!maySuffer(step)) {
+    if (!mayInjectFault(step)) {
       return;
     }
     count(step);
-    int who = step.who();
+    int who = step.target();
     long nanos = step.spanMicros() * 1_000;
     switch (step.kind()) {
-      case PARTITION -> cut(step, true, true, nanos);
-      case ONE_WAY -> cut(step, step.amount() % 2 == 0, step.amount() % 2 == 1, nanos);
+      case PARTITION -> partition(step, true, true, nanos);
+      case ONE_WAY -> partition(step, step.amount() % 2 == 0, step.amount() % 2 == 1, nanos);
       case FREEZE -> {
         Machine machine = machine(who);
         machine.freezeAt(
@@ -247,7 +250,7 @@ abstract class World {
       }
       case SLOW_LINK -> {
         network.delay(who, (int) step.amount(), nanos);
-        clockwork.after(
+        scheduler.after(
             Duration.ofSeconds(1).toNanos(), () -> network.delay(who, (int) step.amount(), 0));
       }
       case KILL -> kill(who);
@@ -258,14 +261,14 @@ abstract class World {
       }
       case SERVER_STEP -> {
         long millis = (step.amount() - 500) * 4;
-        clockSteps(who);
+        beforeClockJump(who);
         servers.get(who).stepClock(Duration.ofMillis(millis));
         trace.add("server" + who, () -> "its clock jumps by " + millis + " ms");
       }
       case SERVER_DOWN -> {
         network.down(who, 1);
         servers.get(who).dropConnections();
-        clockwork.after(
+        scheduler.after(
             nanos,
             () -> {
               network.down(who, -1);
@@ -275,52 +278,52 @@ abstract class World {
       case RESTART -> servers.get(who).restart();
       case RESTART_LOST -> {
         servers.get(who).restartEmpty();
-        forgot(who, false);
+        onDataLost(who, false);
       }
       case ROLLED_BACK -> {
-        InMemoryRedis.Saved older = saved[who];
+        InMemoryRedis.Saved older = snapshots[who];
         if (older != null) {
           servers.get(who).restart(older);
-          forgot(who, true);
+          onDataLost(who, true);
         }
       }
       case SCRIPT_FLUSH -> servers.get(who).scriptFlush();
       case READONLY -> {
         servers.get(who).setReadOnly(true);
-        clockwork.after(nanos, () -> servers.get(who).setReadOnly(false));
+        scheduler.after(nanos, () -> servers.get(who).setReadOnly(false));
       }
       case OOM -> {
         servers.get(who).setOutOfMemory(true);
-        clockwork.after(nanos, () -> servers.get(who).setOutOfMemory(false));
+        scheduler.after(nanos, () -> servers.get(who).setOutOfMemory(false));
       }
       case FLUSHALL -> {
         // A read-only replica would reject FLUSHALL.
         if (!servers.get(who).isReadOnly()) {
           servers.get(who).flushAll();
-          forgot(who, false);
+          onDataLost(who, false);
         }
       }
-      default -> suffer(step);
+      default -> injectFault(step);
     }
   }
 
-  private void cut(Step step, boolean to, boolean from, long nanos) {
+  private void partition(Step step, boolean to, boolean from, long nanos) {
     // The step's amount selects either one server or all of them.
     for (int i = 0; i < servers.size(); i++) {
       int server = i;
       if (servers.size() == 1
           || step.amount() / 2 % (servers.size() + 1) >= servers.size()
           || step.amount() / 2 % (servers.size() + 1) == server) {
-        network.cut(step.who(), server, to, from, 1);
-        clockwork.after(nanos, () -> network.cut(step.who(), server, to, from, -1));
+        network.partition(step.target(), server, to, from, 1);
+        scheduler.after(nanos, () -> network.partition(step.target(), server, to, from, -1));
       }
     }
   }
 
   /** Runs until the condition holds or the time is up, and returns whether it holds. */
-  boolean within(Duration limit, BooleanSupplier condition) {
-    clockwork.runUntil(
-        () -> isOver() || condition.getAsBoolean(), clockwork.now() + limit.toNanos());
+  boolean runUntil(Duration limit, BooleanSupplier condition) {
+    scheduler.runUntil(
+        () -> hasViolation() || condition.getAsBoolean(), scheduler.now() + limit.toNanos());
     return condition.getAsBoolean();
   }
 
@@ -328,7 +331,7 @@ abstract class World {
   private final class ServerEnvironment implements Environment {
     private final double rate;
     private final SplittableRandom own;
-    private final Executor executor = task -> clockwork.after(0, task);
+    private final Executor executor = task -> scheduler.after(0, task);
 
     ServerEnvironment(double rate, SplittableRandom own) {
       this.rate = rate;
@@ -337,17 +340,17 @@ abstract class World {
 
     @Override
     public long nanoTime() {
-      return clockwork.now();
+      return scheduler.now();
     }
 
     @Override
     public long wallMillis() {
-      return Machine.WALL_START_MILLIS + (long) (clockwork.now() * rate) / 1_000_000;
+      return Machine.WALL_START_MILLIS + (long) (scheduler.now() * rate) / 1_000_000;
     }
 
     @Override
     public Timer schedule(Runnable task, long delayNanos) {
-      return clockwork.after(delayNanos, task)::callOff;
+      return scheduler.after(delayNanos, task)::cancel;
     }
 
     @Override
@@ -388,11 +391,11 @@ abstract class World {
           "server" + server,
           () ->
               "executes "
-                  + Texts.request(request)
+                  + RedisText.request(request)
                   + " of "
                   + request.client()
                   + ": "
-                  + (error == null ? Texts.reply(reply) : String.valueOf(error.getMessage())));
+                  + (error == null ? RedisText.reply(reply) : String.valueOf(error.getMessage())));
       check(request, reply, error);
     }
 

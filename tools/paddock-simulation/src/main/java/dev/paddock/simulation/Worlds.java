@@ -67,34 +67,38 @@ enum Worlds {
    */
   PERMITS;
 
-  String shown() {
+  String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
   /** Creates a run. {@code cut} may remove steps from its plan, and {@code traced} logs events. */
-  World make(long seed, UnaryOperator<Plan> cut, boolean traced) {
+  World create(long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     return switch (this) {
-      case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED -> CacheWorld.of(this, seed, cut, traced);
-      case CLAIMS -> new ClaimWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
+      case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED ->
+          CacheWorld.of(this, seed, planFilter, traced);
+      case CLAIMS -> new ClaimWorld(FleetWorld.Setup.generate(this, seed, planFilter), traced);
       case EVICTION ->
-          new InvalidationWorld(FleetWorld.Setup.draw(this, seed, cut), traced, Invariant.I16);
+          new InvalidationWorld(
+              FleetWorld.Setup.generate(this, seed, planFilter), traced, Invariant.I16);
       case REPLAY ->
-          new InvalidationWorld(FleetWorld.Setup.draw(this, seed, cut), traced, Invariant.I17);
-      case OUTBOX -> new OutboxWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
-      case CHANGES -> new ChangeLogWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
-      case LIMIT -> new LimitWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
-      case TRAFFIC, DELETES, UPDATES, PERMITS -> TrafficWorld.of(this, seed, cut, traced, false);
-      case LEASE -> LeaseWorld.single(seed, cut, traced);
-      case REDLOCK -> LeaseWorld.redlock(seed, cut, traced);
+          new InvalidationWorld(
+              FleetWorld.Setup.generate(this, seed, planFilter), traced, Invariant.I17);
+      case OUTBOX -> new OutboxWorld(FleetWorld.Setup.generate(this, seed, planFilter), traced);
+      case CHANGES -> new ChangeLogWorld(FleetWorld.Setup.generate(this, seed, planFilter), traced);
+      case LIMIT -> new LimitWorld(FleetWorld.Setup.generate(this, seed, planFilter), traced);
+      case TRAFFIC, DELETES, UPDATES, PERMITS ->
+          TrafficWorld.of(this, seed, planFilter, traced, false);
+      case LEASE -> LeaseWorld.single(seed, planFilter, traced);
+      case REDLOCK -> LeaseWorld.redlock(seed, planFilter, traced);
     };
   }
 
   /** Hashes a seed's plan and options. The hash depends on the generator, but not on the engine. */
   String fingerprint(long seed) {
-    return "%08x".formatted(make(seed, plan -> plan, false).inputs().hashCode());
+    return "%08x".formatted(create(seed, plan -> plan, false).inputs().hashCode());
   }
 
   static List<String> names() {
-    return Arrays.stream(values()).map(Worlds::shown).toList();
+    return Arrays.stream(values()).map(Worlds::label).toList();
   }
 }

@@ -18,12 +18,12 @@
  *   <li>Locks: {@code LeasePlans}, checked by {@code LeaseRules}, {@code LeaseHistory}, {@code
  *       FencedRegister} and {@code LeaseFinalChecks}.
  *   <li>Several keys: {@code FleetPlans}, checked by {@code Source}, {@code ClaimHistory}, {@code
- *       LoadCount} and the subclasses of {@code FleetWorld}.
+ *       LoadCounter} and the subclasses of {@code FleetWorld}.
  *   <li>{@code traffic}: {@code TrafficWorld} and {@code TrafficShape}, checked by {@code
  *       SharingRules}, {@code WaitingRules}, {@code BypassRules} and {@code HedgeRules}. {@code
  *       TrafficReport} compares it with the control.
- *   <li>{@code deletes}: {@code SavePlans} and {@code Saves}, checked by {@code ReceiptRules},
- *       {@code HerdChecks} and {@code OldKeys}.
+ *   <li>{@code deletes}: {@code SavePlans} and {@code ExternalWriter}, checked by {@code
+ *       ReceiptRules}, {@code HerdChecks} and {@code OldKeys}.
  *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code DoubtChecks} and
  *       {@code UpdateCounts}.
  *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}.

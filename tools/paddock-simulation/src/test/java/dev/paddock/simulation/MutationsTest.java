@@ -42,7 +42,7 @@ final class MutationsTest {
         new MutationTable(HOME, new PrintWriter(System.out, true, UTF_8), false)
             .caught(mutation, Runtime.getRuntime().availableProcessors());
     assertThat(caught)
-        .as("%s: %s, within %s worlds", mutation.name(), mutation.what(), MutationTable.WORLDS_MAX)
+        .as("%s: %s, within %s worlds", mutation.name(), mutation.what(), MutationTable.MAX_RUNS)
         .isNotEmpty();
     assertThat(Invariant.values()).extracting(Enum::name).contains(caught.get(0));
   }

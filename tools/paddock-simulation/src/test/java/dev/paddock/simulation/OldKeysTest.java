@@ -4,14 +4,14 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.Saves.Pattern.BEFORE_COMMIT;
-import static dev.paddock.simulation.Saves.Pattern.BURST;
-import static dev.paddock.simulation.Saves.Pattern.SINGLE;
-import static dev.paddock.simulation.Saves.Pattern.TWICE;
+import static dev.paddock.simulation.ExternalWriter.Pattern.BEFORE_COMMIT;
+import static dev.paddock.simulation.ExternalWriter.Pattern.BURST;
+import static dev.paddock.simulation.ExternalWriter.Pattern.SINGLE;
+import static dev.paddock.simulation.ExternalWriter.Pattern.TWICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.simulation.ExternalWriter.Pattern;
 import dev.paddock.simulation.OldKeys.Count;
-import dev.paddock.simulation.Saves.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

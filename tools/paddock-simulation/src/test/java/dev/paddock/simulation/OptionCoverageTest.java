@@ -69,7 +69,7 @@ final class OptionCoverageTest {
     for (int seed = 1; seed <= RUNS; seed++) {
       CacheWorld world = (CacheWorld) Simulator.run(Worlds.MIXED, seed, null, false);
       assertThat(world.violation()).as("seed %s", seed).isNull();
-      used.addAll(world.draws.used());
+      used.addAll(world.choices.used());
       configurations.add(world.config());
     }
   }

@@ -73,11 +73,11 @@ final class SimulateCommandTest {
         .isEqualTo("12,000 worlds in 30 s, 24,000 a minute");
 
     Progress progress = new Progress(Long.MAX_VALUE, new PrintWriter(err, true));
-    assertThat(progress.isOver(() -> 1)).isFalse();
+    assertThat(progress.shouldStop(() -> 1)).isFalse();
     assertThat(err.toString()).isEmpty();
     progress.interrupt();
-    assertThat(progress.isOver(() -> 1)).isTrue();
-    assertThat(new Progress(0, null).isOver(() -> 1)).isTrue();
+    assertThat(progress.shouldStop(() -> 1)).isTrue();
+    assertThat(new Progress(0, null).shouldStop(() -> 1)).isTrue();
   }
 
   /** As a user does it: another process, which is told by its signal. */

@@ -41,10 +41,10 @@ final class SimulationTest {
         count,
         Runtime.getRuntime().availableProcessors(),
         () -> System.nanoTime() - end > 0);
-    for (Found each : simulator.found()) {
+    for (FailedRun each : simulator.failures()) {
       assertThat(each.violation()).as(each.command()).isNull();
     }
-    assertThat(simulator.worlds()).isPositive();
+    assertThat(simulator.runCount()).isPositive();
   }
 
   @ParameterizedTest
@@ -180,7 +180,7 @@ final class SimulationTest {
     for (Worlds kind : Worlds.values()) {
       Simulator simulator = new Simulator(List.of(kind));
       simulator.run(1, 100, 2, () -> false);
-      Set<Kind> met = simulator.injected().keySet();
+      Set<Kind> met = simulator.faultCounts().keySet();
       boolean traffic =
           Set.of(Worlds.TRAFFIC, Worlds.DELETES, Worlds.UPDATES, Worlds.PERMITS).contains(kind);
       for (Kind fault : Kind.values()) {

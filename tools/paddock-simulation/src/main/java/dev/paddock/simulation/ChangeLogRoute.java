@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Connects one process's deliveries and loads to the product's change log, as the Spring module
  * does, and checks when that log is bypassed (I31).
  */
-final class LoggingRoute implements DeliveryRoute {
+final class ChangeLogRoute implements DeliveryRoute {
   private static final byte[] CACHE = "the cache".getBytes(UTF_8);
 
   final ChangeLog log;
@@ -32,7 +32,7 @@ final class LoggingRoute implements DeliveryRoute {
   private long logCommands;
   private long reads;
 
-  LoggingRoute(World world, Pod pod, boolean sharded) {
+  ChangeLogRoute(World world, Pod pod, boolean sharded) {
     this.world = world;
     this.pod = pod;
     this.log = ChangeLog.open(pod.paddock(), sharded, failure -> false);

@@ -16,14 +16,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Parses and formats Redis requests and replies, for checks and traces. */
-final class Texts {
-  private static final Pattern NAME = Pattern.compile("(?m)^-- ([A-Z_]{3,}): ");
+final class RedisText {
+  private static final Pattern SCRIPT_NAME = Pattern.compile("(?m)^-- ([A-Z_]{3,}): ");
   private static final ThreadLocal<Map<String, String>> NAMES =
       ThreadLocal.withInitial(HashMap::new);
   private static final Pattern RUN_ID = Pattern.compile("\\b[0-9a-f]{40}\\b");
-  private static final int SHOWN_MAX = 150;
+  private static final int MAX_REPLY_LENGTH = 150;
 
-  private Texts() {}
+  private RedisText() {}
 
   /** Returns the name in the script's opening comment, or else the name of the command. */
   static String name(RedisRequest request) {
@@ -34,7 +34,7 @@ final class Texts {
     Map<String, String> names = NAMES.get();
     String known = names.get(script);
     if (known == null) {
-      Matcher matcher = NAME.matcher(script);
+      Matcher matcher = SCRIPT_NAME.matcher(script);
       known = matcher.find() ? matcher.group(1) : request.name();
       names.put(script, known);
     }
@@ -67,17 +67,18 @@ final class Texts {
   static String request(RedisRequest request) {
     StringBuilder shown = new StringBuilder(name(request));
     for (int i = 0; i < Math.min(3, request.args().size()); i++) {
-      shown.append(' ').append(shortened(text(request.args().get(i)), 60));
+      shown.append(' ').append(truncate(text(request.args().get(i)), 60));
     }
     return shown.toString();
   }
 
   static String reply(@Nullable Object reply) {
     // Mask the servers' run IDs, which do not depend on the seed.
-    return shortened(RUN_ID.matcher(String.join(" ", words(reply))).replaceAll("RUN"), SHOWN_MAX);
+    return truncate(
+        RUN_ID.matcher(String.join(" ", words(reply))).replaceAll("RUN"), MAX_REPLY_LENGTH);
   }
 
-  private static String shortened(String text, int max) {
+  private static String truncate(String text, int max) {
     String line = text.replace('\n', '|');
     return line.length() <= max ? line : line.substring(0, max) + "...";
   }

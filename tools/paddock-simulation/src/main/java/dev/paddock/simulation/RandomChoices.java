@@ -15,9 +15,9 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /** Decides which options a simulation run sets, and records the API methods that it uses. */
-final class Draws {
+final class RandomChoices {
   /** The possible probabilities of setting an option. Below 0.5, defaults stay the most common. */
-  private static final double[] DENSITIES = {0, 0.1, 0.3, 0.45, 0.45};
+  private static final double[] DEFAULT_CHANCES = {0, 0.1, 0.3, 0.45, 0.45};
 
   private static final Map<String, Double> SHORT_TIMES =
       Map.ofEntries(
@@ -70,15 +70,15 @@ final class Draws {
   final SplittableRandom random;
   private final Map<String, Double> chances = new HashMap<>();
   private final Set<String> used = new HashSet<>();
-  private final double density;
+  private final double defaultChance;
 
   /** Sets the probabilities. Four worlds focus on a few options, and the others may set any. */
-  Draws(Worlds kind, SplittableRandom random) {
+  RandomChoices(Worlds kind, SplittableRandom random) {
     this.random = random;
     boolean any = !Set.of(Worlds.CACHE, Worlds.BULK, Worlds.OPTIONS, Worlds.TAGS).contains(kind);
-    density =
+    defaultChance =
         any && kind != Worlds.TRAFFIC && kind != Worlds.CHANGES
-            ? DENSITIES[random.nextInt(DENSITIES.length)]
+            ? DEFAULT_CHANCES[random.nextInt(DEFAULT_CHANCES.length)]
             : 0;
     if (!any) {
       chances.putAll(SHORT_TIMES);
@@ -106,17 +106,17 @@ final class Draws {
   }
 
   /** Decides at random whether to call an API method, named as {@code Type.method}. */
-  boolean on(String method) {
-    boolean on = random.nextDouble() < chances.getOrDefault(method, density);
+  boolean chance(String method) {
+    boolean on = random.nextDouble() < chances.getOrDefault(method, defaultChance);
     if (on) {
       use(method);
     }
     return on;
   }
 
-  /** Like {@link #on}, for a method that would hide other behavior if it were called often. */
-  boolean rarely(String method) {
-    return random.nextInt(4) == 0 && on(method);
+  /** Like {@link #chance}, for a method that would hide other behavior if it were called often. */
+  boolean rareChance(String method) {
+    return random.nextInt(4) == 0 && chance(method);
   }
 
   void use(String method) {
@@ -129,7 +129,7 @@ final class Draws {
 
   /** Describes the chosen options, plus the next random number if more options will be chosen. */
   String inputs() {
-    boolean drawsMore = density > 0 || chances.containsKey("CallOptions.expectMiss");
+    boolean drawsMore = defaultChance > 0 || chances.containsKey("CallOptions.expectMiss");
     return new TreeSet<>(used) + (drawsMore ? " " + random.nextLong() : "");
   }
 

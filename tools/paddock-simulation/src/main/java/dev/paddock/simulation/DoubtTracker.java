@@ -12,39 +12,39 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Tracks which processes have a key in doubt: for an hour after Redis reports a plain delete. */
-final class Notices {
+final class DoubtTracker {
   static final long DOUBT_NANOS = 3_600 * SECOND;
 
-  private record Notice(int process, long at) {}
+  private record DeleteReport(int process, long at) {}
 
   private final TrafficHistory history;
   private final ConfirmLoads setting;
-  private final List<Notice> notices = new ArrayList<>();
+  private final List<DeleteReport> reports = new ArrayList<>();
 
-  Notices(TrafficHistory history, ConfirmLoads setting) {
+  DoubtTracker(TrafficHistory history, ConfirmLoads setting) {
     this.history = history;
     this.setting = setting;
   }
 
   void add(int process, long time) {
     if (setting == ConfirmLoads.AUTO) {
-      notices.add(new Notice(process, time));
+      reports.add(new DeleteReport(process, time));
     }
   }
 
   /** Returns whether the key is certainly in doubt, allowing for a delayed or lost reply. */
   boolean isInDoubt(int process, long time) {
     return setting == ConfirmLoads.ALWAYS
-        || notices.stream()
-            .filter(notice -> notice.process == process && history.isCalm(notice.at))
-            .anyMatch(notice -> notice.at + SLACK <= time && time < notice.at + DOUBT_NANOS);
+        || reports.stream()
+            .filter(report -> report.process == process && history.isFaultFree(report.at))
+            .anyMatch(report -> report.at + SLACK <= time && time < report.at + DOUBT_NANOS);
   }
 
   /** Returns whether the key can be in doubt at some time in the interval. */
   boolean mayBeInDoubt(int process, long from, long to) {
     return setting == ConfirmLoads.ALWAYS
-        || notices.stream()
-            .filter(notice -> notice.process == process && notice.at <= to)
-            .anyMatch(notice -> from < notice.at + DOUBT_NANOS + SLACK);
+        || reports.stream()
+            .filter(report -> report.process == process && report.at <= to)
+            .anyMatch(report -> from < report.at + DOUBT_NANOS + SLACK);
   }
 }

@@ -11,13 +11,13 @@ import java.util.Map;
  * Tracks the current version of one row, and its <i>floor</i>: the oldest version that a read may
  * return. A completed invalidation raises the floor for all reads that begin after it.
  */
-final class Truth {
+final class VersionOracle {
   private long version = 1;
   private long floor;
-  private long age;
-  private long moment;
+  private long rollbacks;
+  private long tick;
   // The logical end time of each put, or Long.MAX_VALUE while it may still take effect.
-  private final Map<Begun, Long> puts = new HashMap<>();
+  private final Map<WriteStart, Long> puts = new HashMap<>();
 
   long version() {
     return version;
@@ -33,43 +33,43 @@ final class Truth {
   }
 
   /** Returns how often Redis has been rolled back to older data. */
-  long age() {
-    return age;
+  long rollbacks() {
+    return rollbacks;
   }
 
   /** The state at the start of an invalidation or put. */
-  record Begun(long version, long age, long moment) {}
+  record WriteStart(long version, long rollbacks, long tick) {}
 
-  Begun begin() {
-    return new Begun(version, age, ++moment);
+  WriteStart begin() {
+    return new WriteStart(version, rollbacks, ++tick);
   }
 
   /** Records the start of a put, which may take effect at any time until it ends. */
-  Begun beginPut() {
-    Begun begun = begin();
+  WriteStart beginPut() {
+    WriteStart begun = begin();
     puts.put(begun, Long.MAX_VALUE);
     return begun;
   }
 
   /** Records that a put can no longer take effect, even if its outcome is unknown. */
-  void forgetPut(Begun begun) {
-    puts.put(begun, ++moment);
+  void forgetPut(WriteStart begun) {
+    puts.put(begun, ++tick);
   }
 
   /** Records that a write has succeeded, and that every process must now see it. */
-  void returned(Begun begun) {
-    raise(begun, certain(begun));
+  void onWriteSucceeded(WriteStart begun) {
+    raiseFloor(begun, guaranteedFloor(begun));
   }
 
   /** Ends a write and returns the floor that it guarantees. An older concurrent put lowers that. */
-  long certain(Begun begun) {
+  long guaranteedFloor(WriteStart begun) {
     if (puts.containsKey(begun)) {
-      puts.put(begun, ++moment);
+      puts.put(begun, ++tick);
     }
     long[] certain = {begun.version()};
     puts.forEach(
         (put, ended) -> {
-          if (ended > begun.moment()) {
+          if (ended > begun.tick()) {
             certain[0] = Math.min(certain[0], put.version());
           }
         });
@@ -77,16 +77,16 @@ final class Truth {
   }
 
   /** Raises the floor for all processes. */
-  void raise(Begun begun, long certain) {
+  void raiseFloor(WriteStart begun, long certain) {
     // If Redis was rolled back since the write began, it may have lost the write.
-    if (begun.age() == age) {
+    if (begun.rollbacks() == rollbacks) {
       floor = Math.max(floor, certain);
     }
   }
 
   /** Resets the floor, because Redis may hold older values again. */
-  void setBack() {
-    age++;
+  void onRollback() {
+    rollbacks++;
     floor = 0;
   }
 }

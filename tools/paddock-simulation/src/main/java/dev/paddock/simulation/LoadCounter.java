@@ -16,10 +16,10 @@ import java.util.stream.Stream;
  * Counts the queries that the source is running (I19). A load is exempt only if a permit may have
  * been lost: its process did not reach Redis for a whole lease time, or Redis lost its data.
  */
-final class LoadCount {
+final class LoadCounter {
   private final FleetWorld world;
   private final LoadLimit limit;
-  private final boolean faulty;
+  private final boolean hasFaults;
   private final List<Load> loads = new ArrayList<>();
   private final Map<Pod, Renewal> renewals = new HashMap<>();
   private long exemptUntilNanos = -1;
@@ -30,18 +30,18 @@ final class LoadCount {
   /** One loader call: a query, and then possibly a wait for nested loads. */
   final class Load {
     private final Pod pod;
-    private final String what;
+    private final String description;
     private final long queryEndsNanos;
     private final long abandonedNanos;
     private boolean exempt;
 
-    private Load(Pod pod, String what, Duration query) {
+    private Load(Pod pod, String description, Duration query) {
       this.pod = pod;
-      this.what = what;
-      queryEndsNanos = world.clockwork.now() + query.toNanos();
+      this.description = description;
+      queryEndsNanos = world.scheduler.now() + query.toNanos();
       // A hung load loses its permit after three times maxLoadTime, less a margin for drift.
       abandonedNanos =
-          world.clockwork.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
+          world.scheduler.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
     }
 
     void end() {
@@ -50,14 +50,14 @@ final class LoadCount {
 
     @Override
     public String toString() {
-      return what + " of " + pod.name;
+      return description + " of " + pod.name;
     }
   }
 
-  LoadCount(FleetWorld world, LoadLimit limit) {
+  LoadCounter(FleetWorld world, LoadLimit limit) {
     this.world = world;
     this.limit = limit;
-    faulty =
+    hasFaults =
         Stream.of(
                 Kind.SLOW,
                 Kind.LOST_REQUEST,
@@ -74,22 +74,23 @@ final class LoadCount {
             .anyMatch(world.plan::has);
   }
 
-  Load begin(Pod pod, String what, Duration query, boolean nested) {
-    long now = world.clockwork.now();
-    exemptLapsed();
-    Load load = new Load(pod, what, query);
+  Load begin(Pod pod, String description, Duration query, boolean nested) {
+    long now = world.scheduler.now();
+    exemptExpiredPermits();
+    Load load = new Load(pod, description, query);
     boolean alone = !pod.paddock().loadLimits().get(0).coordinated();
     // A nested load may run on the permit of an exempt one.
     load.exempt =
         now <= exemptUntilNanos
-            || (faulty && alone)
+            || (hasFaults && alone)
             || (nested && loads.stream().anyMatch(other -> other.exempt));
 
     loads.add(load);
     List<Load> running = loads.stream().filter(each -> each.queryEndsNanos > now).toList();
     peak = Math.max(peak, running.size());
     List<Load> counted = running.stream().filter(each -> !each.exempt).toList();
-    pod.trace(() -> "queries " + what + " for " + query.toMillis() + " ms; counted: " + counted);
+    pod.trace(
+        () -> "queries " + description + " for " + query.toMillis() + " ms; counted: " + counted);
     if (counted.size() > limit.permits()) {
       world.violate(
           Invariant.I19, "the limit is " + limit.permits() + ", but the source runs " + counted);
@@ -98,22 +99,22 @@ final class LoadCount {
   }
 
   /** Records a renewal of a process's permits. Ignores duplicate and out-of-order requests. */
-  void reported(Pod pod, long sequence) {
-    exemptLapsed();
+  void recordRenewal(Pod pod, long sequence) {
+    exemptExpiredPermits();
     renewals.merge(
         pod,
-        new Renewal(sequence, world.clockwork.now()),
+        new Renewal(sequence, world.scheduler.now()),
         (old, next) -> next.sequence > old.sequence ? next : old);
   }
 
-  private void exemptLapsed() {
-    long now = world.clockwork.now();
+  private void exemptExpiredPermits() {
+    long now = world.scheduler.now();
     loads.removeIf(load -> load.pod.machine.isDead());
     for (Load load : loads) {
       Renewal last = renewals.get(load.pod);
       boolean lapsed = last == null || now - last.nanos > limit.leaseTime().toNanos() * 98 / 100;
       load.exempt |=
-          now > load.abandonedNanos || (lapsed && (faulty || !world.pods.contains(load.pod)));
+          now > load.abandonedNanos || (lapsed && (hasFaults || !world.pods.contains(load.pod)));
     }
   }
 
@@ -124,7 +125,7 @@ final class LoadCount {
 
   void exemptFor(Duration time) {
     loads.forEach(load -> load.exempt = true);
-    exemptUntilNanos = world.clockwork.now() + time.toNanos();
+    exemptUntilNanos = world.scheduler.now() + time.toNanos();
   }
 
   boolean isIdle() {

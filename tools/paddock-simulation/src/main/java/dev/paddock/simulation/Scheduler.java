@@ -11,30 +11,29 @@ import java.util.function.BooleanSupplier;
  * The virtual clock and event queue of one run. Events that are due at the same time run in the
  * order in which they were scheduled. Not thread-safe.
  */
-final class Clockwork {
+final class Scheduler {
   /** The number of events without time passing after which the run counts as an endless loop. */
-  private static final int STEPS_WITHOUT_TIME_MAX = 200_000;
+  private static final int MAX_EVENTS_PER_INSTANT = 200_000;
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private long nowNanos;
-  private long planned;
-  private long steps;
+  private long nextNumber;
 
   /** A scheduled task that can be cancelled. */
   static final class Event implements Comparable<Event> {
     private final long dueNanos;
     private final long number;
-    private final Runnable what;
-    private boolean calledOff;
+    private final Runnable task;
+    private boolean cancelled;
 
-    private Event(long dueNanos, long number, Runnable what) {
+    private Event(long dueNanos, long number, Runnable task) {
       this.dueNanos = dueNanos;
       this.number = number;
-      this.what = what;
+      this.task = task;
     }
 
-    void callOff() {
-      calledOff = true;
+    void cancel() {
+      cancelled = true;
     }
 
     @Override
@@ -49,24 +48,16 @@ final class Clockwork {
     return nowNanos;
   }
 
-  Event after(long delayNanos, Runnable what) {
+  Event after(long delayNanos, Runnable task) {
     long due = nowNanos + Math.max(0, delayNanos);
-    Event event = new Event(due < 0 ? Long.MAX_VALUE : due, planned++, what);
+    Event event = new Event(due < 0 ? Long.MAX_VALUE : due, nextNumber++, task);
     events.add(event);
     return event;
   }
 
-  long pending() {
-    return events.stream().filter(event -> !event.calledOff).count();
-  }
-
-  long steps() {
-    return steps;
-  }
-
   /** Runs events until the condition holds or the end time is reached; returns the condition. */
   boolean runUntil(BooleanSupplier condition, long endNanos) {
-    int atOnce = 0;
+    int withoutDelay = 0;
     while (!condition.getAsBoolean()) {
       Event next = events.peek();
       if (next == null || next.dueNanos > endNanos) {
@@ -74,16 +65,15 @@ final class Clockwork {
         return condition.getAsBoolean();
       }
       events.remove();
-      if (next.calledOff) {
+      if (next.cancelled) {
         continue;
       }
-      atOnce = next.dueNanos > nowNanos ? 0 : atOnce + 1;
-      if (atOnce > STEPS_WITHOUT_TIME_MAX) {
-        throw new IllegalStateException(atOnce + " events without time passing");
+      withoutDelay = next.dueNanos > nowNanos ? 0 : withoutDelay + 1;
+      if (withoutDelay > MAX_EVENTS_PER_INSTANT) {
+        throw new IllegalStateException(withoutDelay + " events without time passing");
       }
       nowNanos = Math.max(nowNanos, next.dueNanos);
-      steps++;
-      next.what.run();
+      next.task.run();
     }
     return true;
   }

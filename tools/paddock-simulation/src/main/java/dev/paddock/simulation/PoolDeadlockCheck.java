@@ -22,10 +22,10 @@ import java.util.function.Supplier;
  * Fills each process's connection pool with callers that need a permit, while the permits go to
  * loads that need a connection. All of them must finish (I20), within the limit (I19).
  */
-final class PoolCycle {
+final class PoolDeadlockCheck {
   private static final int CONNECTIONS = 2;
-  private static final Duration QUERY = Duration.ofMillis(20);
-  private static final Duration ENOUGH = Duration.ofSeconds(4);
+  private static final Duration QUERY_TIME = Duration.ofMillis(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(4);
   private static final Claimant CONNECTED = new Claimant(null, true, 0, false);
 
   private final LimitWorld world;
@@ -45,7 +45,7 @@ final class PoolCycle {
       return connection;
     }
 
-    void giveBack() {
+    void release() {
       if (waiting.isEmpty()) {
         free++;
       } else {
@@ -54,7 +54,7 @@ final class PoolCycle {
     }
   }
 
-  PoolCycle(LimitWorld world) {
+  PoolDeadlockCheck(LimitWorld world) {
     this.world = world;
   }
 
@@ -71,7 +71,7 @@ final class PoolCycle {
       }
     }
     CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
-    if (!world.within(ENOUGH, all::isDone) || all.isCompletedExceptionally()) {
+    if (!world.runUntil(TIMEOUT, all::isDone) || all.isCompletedExceptionally()) {
       world.violate(Invariant.I20, "the load limit and a connection pool wait for each other");
     }
     world.awaitAnswers();
@@ -81,13 +81,13 @@ final class PoolCycle {
     return withPermit(
         pod,
         Claimant.UNKNOWN,
-        () -> pool.borrow().thenCompose(connected -> query(pod)).thenRun(pool::giveBack));
+        () -> pool.borrow().thenCompose(connected -> query(pod)).thenRun(pool::release));
   }
 
   private CompletableFuture<?> inTransaction(Pod pod, Pool pool) {
     return pool.borrow()
         .thenCompose(connected -> withPermit(pod, CONNECTED, () -> query(pod)))
-        .whenComplete((done, failure) -> pool.giveBack());
+        .whenComplete((done, failure) -> pool.release());
   }
 
   private static CompletableFuture<?> withPermit(
@@ -99,7 +99,7 @@ final class PoolCycle {
   }
 
   private CompletableFuture<?> query(Pod pod) {
-    return world.query(pod, "a row", QUERY, false, () -> completedFuture(true));
+    return world.query(pod, "a row", QUERY_TIME, false, () -> completedFuture(true));
   }
 
   private static Coordinator coordinator(Pod pod) {

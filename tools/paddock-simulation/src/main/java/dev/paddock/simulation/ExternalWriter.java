@@ -17,11 +17,11 @@ import java.util.SplittableRandom;
  * value with a plain {@code DEL}. Consecutive saves are 5 to 200 ms apart, and a delete before a
  * commit precedes it by 1 to 50 ms.
  */
-final class Saves {
+final class ExternalWriter {
   private static final long MILLI = 1_000_000L;
 
   /** How long after a save its key is inspected. All nearby calls have been answered by then. */
-  static final long QUIET_NANOS = 30 * TrafficHistory.SECOND;
+  static final long CHECK_DELAY_NANOS = 30 * TrafficHistory.SECOND;
 
   /** The possible sequences of row changes and deletes. */
   enum Pattern {
@@ -46,7 +46,7 @@ final class Saves {
   private final Set<String> deletedByMethod = new HashSet<>();
   private int lastVersion;
 
-  Saves(TrafficWorld world) {
+  ExternalWriter(TrafficWorld world) {
     this.world = world;
   }
 
@@ -59,7 +59,7 @@ final class Saves {
   int read(TrafficCall.Arrival arrival) {
     String key = arrival.key();
     if (deletedByMethod.contains(key)) {
-      world.clockwork.after(arrival.workNanos() / 2, () -> delete(key));
+      world.scheduler.after(arrival.workNanos() / 2, () -> delete(key));
     }
     return version(key);
   }
@@ -77,16 +77,16 @@ final class Saves {
       case BURST -> save(key, random.nextInt(3, 9), random);
       case BEFORE_COMMIT -> {
         delete(key);
-        world.clockwork.after(random.nextLong(MILLI, 50 * MILLI), () -> commit(key));
+        world.scheduler.after(random.nextLong(MILLI, 50 * MILLI), () -> commit(key));
       }
       case AFTER_EVICTION -> {
         commit(key);
         world.write(key, null);
-        world.clockwork.after(gapNanos(random), () -> save(key, 1, random));
+        world.scheduler.after(gapNanos(random), () -> save(key, 1, random));
       }
     }
-    world.clockwork.after(
-        QUIET_NANOS, () -> oldKeys.add(pattern, isOld(key), isMissedSinceCommit(key)));
+    world.scheduler.after(
+        CHECK_DELAY_NANOS, () -> oldKeys.add(pattern, isOld(key), isMissedSinceCommit(key)));
   }
 
   /** Deletes the value but not its lease record. Does nothing on a read-only server. */
@@ -95,22 +95,22 @@ final class Saves {
       return;
     }
     world.trace.add("writer", () -> "DELETES " + key + " without Paddock");
-    deleting(key);
+    beforeDelete(key);
     world.command("DEL", key);
   }
 
   /** Records a plain delete. Call it just before the command runs. */
-  void deleting(String key) {
+  void beforeDelete(String key) {
     Removed removed =
         world.valueAt(key) == null ? Removed.NOTHING : world.receipts(key).deleteValue();
-    world.history.deleted(key, new Delete(world.clockwork.now(), removed));
+    world.history.recordDelete(key, new Delete(world.scheduler.now(), removed));
   }
 
   private void save(String key, int times, SplittableRandom random) {
     commit(key);
     delete(key);
     if (times > 1) {
-      world.clockwork.after(gapNanos(random), () -> save(key, times - 1, random));
+      world.scheduler.after(gapNanos(random), () -> save(key, times - 1, random));
     }
   }
 
@@ -129,7 +129,7 @@ final class Saves {
 
   void commit(String key, int version) {
     versions.put(key, version);
-    lastCommits.put(key, world.clockwork.now());
+    lastCommits.put(key, world.scheduler.now());
     world.trace.add("writer", () -> "COMMITS version " + version + " of " + key);
   }
 

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * A process's connection to a server. Replies run as tasks on its {@link Machine}, so they wait
  * while the process is frozen.
  */
-final class Wire implements RedisTransport {
+final class ProcessConnection implements RedisTransport {
   private final Machine machine;
   private final RedisTransport raw;
 
-  Wire(Machine machine, RedisTransport raw) {
+  ProcessConnection(Machine machine, RedisTransport raw) {
     this.machine = machine;
     this.raw = raw;
   }

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** A run that violated an invariant. {@code keep} lists its steps, or is null for all of them. */
-record Found(Worlds world, long seed, @Nullable Set<Integer> keep, Violation violation) {
+record FailedRun(Worlds world, long seed, @Nullable Set<Integer> keep, Violation violation) {
   /** Returns the table row that adds this run to {@code SimulationTest} as a regression case. */
   String testRow() {
     return "\"%s, %s, %s, WHAT HAPPENS\",".formatted(world, seed, world.fingerprint(seed));
@@ -18,7 +18,7 @@ record Found(Worlds world, long seed, @Nullable Set<Integer> keep, Violation vio
   /** Returns the command that replays this run. */
   String command() {
     StringBuilder command =
-        new StringBuilder("./paddock simulate --world " + world.shown() + " --seed " + seed);
+        new StringBuilder("./paddock simulate --world " + world.label() + " --seed " + seed);
     if (keep != null) {
       command.append(" --keep ");
       String separator = "";
