@@ -164,7 +164,6 @@ public final class CallOptions<K, V> {
     return otherwise;
   }
 
-  /** Returns whether the call accepts a stale value. */
   public boolean isStaleAllowed() {
     return staleAllowed;
   }
@@ -174,12 +173,10 @@ public final class CallOptions<K, V> {
     return timeToLive;
   }
 
-  /** Returns whether the call skips the initial read. */
   public boolean isMissExpected() {
     return missExpected;
   }
 
-  /** Returns whether the call bypasses the cache. */
   public boolean isBypassed() {
     return bypassed;
   }

@@ -159,7 +159,6 @@ public final class ReplayQueue<T> {
     return entries.containsKey(target);
   }
 
-  /** Returns the number of queued targets. */
   public int size() {
     return entries.size();
   }

@@ -212,7 +212,6 @@ public final class PaddockProperties {
     this.json = json;
   }
 
-  /** Returns the default settings for all caches. */
   public CacheSettings getDefaults() {
     return defaults;
   }
@@ -232,7 +231,6 @@ public final class PaddockProperties {
     return loadLimits;
   }
 
-  /** Returns the settings of the transactional outbox. */
   public OutboxSettings getOutbox() {
     return outbox;
   }
