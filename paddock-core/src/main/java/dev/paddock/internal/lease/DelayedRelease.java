@@ -79,7 +79,9 @@ final class DelayedRelease {
               } else if (reply.extended()) {
                 onExtended(now + millis * 1_000_000L, reply.millis(), expires);
               } else {
-                warnIfEarly(engine.env().nanoTime(), "the store lost it");
+                warnIfEarly(
+                    engine.env().nanoTime(),
+                    "the store has lost it, so another holder may already have run");
                 // A minority of Redlock servers may still have the lease. If the hold was
                 // confirmed, leave it there: it keeps others out while restarted servers cannot
                 // vote.

@@ -49,7 +49,8 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
           ? new WebEndpointResponse<>(STATUS_NO_CONTENT)
           : error(
               STATUS_NOT_FOUND,
-              "no value was cached under this key. Give the key without the cache's prefix."
+              "the key was evicted, but had no cached value. If you expected one, give a single key,"
+                  + " without the cache's prefix."
                   + " If keys depend on a tenant, evict it in the application");
     } catch (DataAccessException | StoreException e) {
       return error(STATUS_SERVICE_UNAVAILABLE, "Redis did not confirm the eviction; try again");
