@@ -17,12 +17,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How long a call waits for one of four permits. A query times out after 2 s. */
+@Tag("ci")
 final class PermitWaitTest extends ClaimLoopFixture {
   private static final Duration TIMEOUT = ofSeconds(2);
 

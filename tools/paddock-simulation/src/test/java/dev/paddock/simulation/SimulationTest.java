@@ -47,6 +47,7 @@ final class SimulationTest {
     assertThat(simulator.runCount()).isPositive();
   }
 
+  @Tag("ci")
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void worlds_ofFixedSeeds_keepTheInvariants(Worlds kind) {
@@ -137,6 +138,7 @@ final class SimulationTest {
     run(List.of(kind), seed, 1, 100_000);
   }
 
+  @Tag("ci")
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void world_ofTheSameSeed_takesTheSameCourse(Worlds kind) {
