@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The call for one key of a bulk read. It reports its outcome to the {@link BulkRead}. */
 final class BulkCall<K, V> extends Call<K, V> {
-  private record Failed(Throwable why) {}
+  private record Failed(Throwable cause) {}
 
   private static final Object LEFT = new Object();
 
@@ -73,23 +73,23 @@ final class BulkCall<K, V> extends Call<K, V> {
     end(new Failed(failure));
   }
 
-  private void end(Object how) {
-    if (outcome.compareAndSet(null, how)) {
-      loadDone();
-      read.answered(this);
+  private void end(Object result) {
+    if (outcome.compareAndSet(null, result)) {
+      onLoadDone();
+      read.onAnswered(this);
     }
   }
 
   @Override
-  public void loadDone() {
+  public void onLoadDone() {
     if (loaded.compareAndSet(false, true)) {
-      read.loaded();
+      read.onKeyLoaded();
     }
   }
 
   @Override
-  public void waits() {
-    read.decided(this);
+  public void onWaitStarted() {
+    read.stopWaitingFor(this);
   }
 
   @Override
@@ -119,6 +119,6 @@ final class BulkCall<K, V> extends Call<K, V> {
   }
 
   @Nullable Throwable failure() {
-    return outcome.get() instanceof Failed failed ? failed.why : null;
+    return outcome.get() instanceof Failed failed ? failed.cause : null;
   }
 }

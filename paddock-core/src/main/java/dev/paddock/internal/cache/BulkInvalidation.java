@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Invalidates several keys, chunk by chunk, each chunk in one pipeline. */
 final class BulkInvalidation {
-  private static final int SUPPRESSED_MAX = 8;
+  private static final int MAX_SUPPRESSED = 8;
 
   private final String cache;
   private final List<StoreKey> keys;
-  private final int limit;
-  private final Function<StoreKey, CompletableFuture<@Nullable Void>> one;
+  private final int chunkSize;
+  private final Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey;
   private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
 
   /** Needs no lock, because chunks run one at a time. */
@@ -29,18 +29,18 @@ final class BulkInvalidation {
   /**
    * Prepares the invalidation of distinct keys.
    *
-   * @param limit the number of keys in a chunk
-   * @param one invalidates one key, and completes on the executor
+   * @param chunkSize the number of keys in a chunk
+   * @param invalidateKey invalidates one key, and completes on the executor
    */
   BulkInvalidation(
       String cache,
       List<StoreKey> keys,
-      int limit,
-      Function<StoreKey, CompletableFuture<@Nullable Void>> one) {
+      int chunkSize,
+      Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey) {
     this.cache = cache;
     this.keys = keys;
-    this.limit = limit;
-    this.one = one;
+    this.chunkSize = chunkSize;
+    this.invalidateKey = invalidateKey;
   }
 
   CompletableFuture<@Nullable Void> begin() {
@@ -50,19 +50,19 @@ final class BulkInvalidation {
 
   private void send(int from) {
     List<CompletableFuture<@Nullable Void>> chunk = new ArrayList<>();
-    int to = Math.min(keys.size(), from + limit);
+    int to = Math.min(keys.size(), from + chunkSize);
     for (StoreKey key : keys.subList(from, to)) {
-      chunk.add(one.apply(key));
+      chunk.add(invalidateKey.apply(key));
     }
     CompletionStage<Void> all = CompletableFuture.allOf(chunk.toArray(CompletableFuture[]::new));
-    all.whenComplete((nothing, failed) -> sent(chunk, to));
+    all.whenComplete((nothing, failed) -> onChunkDone(chunk, to));
   }
 
-  private void sent(List<CompletableFuture<@Nullable Void>> chunk, int to) {
+  private void onChunkDone(List<CompletableFuture<@Nullable Void>> chunk, int to) {
 
     for (CompletableFuture<@Nullable Void> each : chunk) {
-      CompletionStage<@Nullable Void> over = each;
-      over.whenComplete(
+      CompletionStage<@Nullable Void> stage = each;
+      stage.whenComplete(
           (nothing, failure) -> {
             if (failure != null) {
               failures.add(failure);
@@ -94,7 +94,7 @@ final class BulkInvalidation {
             failures.stream()
                 .anyMatch(
                     each -> !(each instanceof StoreException known) || known.mayHaveHappened()));
-    failures.stream().skip(1).limit(SUPPRESSED_MAX).forEach(all::addSuppressed);
+    failures.stream().skip(1).limit(MAX_SUPPRESSED).forEach(all::addSuppressed);
     return all;
   }
 }

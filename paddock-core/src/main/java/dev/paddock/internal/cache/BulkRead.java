@@ -54,7 +54,7 @@ final class BulkRead<K, V> {
   private final boolean fromBatch;
 
   /** Keys that the calling thread is already loading. */
-  private final Set<StoreKey> direct = new LinkedHashSet<>();
+  private final Set<StoreKey> recursiveKeys = new LinkedHashSet<>();
 
   private final EngineContext engine;
   private final CallOptions<K, V> options;
@@ -64,16 +64,16 @@ final class BulkRead<K, V> {
 
   private final List<StoreKey> storeKeys;
 
-  private final List<StoreKey> distinct;
+  private final List<StoreKey> distinctKeys;
 
   private final Map<StoreKey, K> userKeys = new LinkedHashMap<>();
   private final Map<StoreKey, BulkCall<K, V>> calls = new ConcurrentHashMap<>();
   private final BulkLoad<K, V> foreground;
   private final BulkLoad<K, V> background;
-  private final Serial turns = new Serial(this::onInternalFailure);
+  private final Serial serial = new Serial(this::onInternalFailure);
 
   /** The number of keys whose calls have started. Confined to the serialized tasks. */
-  private int begun;
+  private int startedKeys;
 
   private final AtomicInteger unanswered;
   private final AtomicInteger unloaded;
@@ -82,7 +82,7 @@ final class BulkRead<K, V> {
   private final @Nullable BlockingCall<K, V> caller;
 
   private final CompletableFuture<BulkResult<K, V>> done = new CompletableFuture<>();
-  private volatile boolean left;
+  private volatile boolean callerLeft;
 
   /** Prepares a read of at least one key. If it is blocking, this thread must await it. */
   BulkRead(
@@ -103,67 +103,69 @@ final class BulkRead<K, V> {
     for (int i = 0; i < keys.size(); i++) {
       userKeys.putIfAbsent(storeKeys.get(i), keys.get(i));
     }
-    this.distinct = List.copyOf(userKeys.keySet());
-    this.unanswered = new AtomicInteger(distinct.size());
-    this.unloaded = new AtomicInteger(distinct.size());
-    BulkLoad.Context elsewhere = step -> engine.execute(step::run);
-    distinct.stream().filter(key -> LoadStack.isLoading(cache.space(), key)).forEach(direct::add);
+    this.distinctKeys = List.copyOf(userKeys.keySet());
+    this.unanswered = new AtomicInteger(distinctKeys.size());
+    this.unloaded = new AtomicInteger(distinctKeys.size());
+    BulkLoad.Context onExecutor = step -> engine.execute(step::run);
+    distinctKeys.stream()
+        .filter(key -> LoadStack.isLoading(cache.space(), key))
+        .forEach(recursiveKeys::add);
     CallerContext context = CallerContext.capture(cache.config().taskDecorator());
     this.foreground =
         new BulkLoad<>(
             cache,
             loader,
             blocking && !cache.loadsOnExecutor() ? CallerContext.NONE : context,
-            cache.loadsOnExecutor() ? elsewhere : this::execute,
-            this::onDecided,
+            cache.loadsOnExecutor() ? onExecutor : this::execute,
+            this::onKeysCollected,
             this::onIdle);
     this.background =
         new BulkLoad<>(cache, loader, context, reads.flights::refreshBatch, () -> {}, () -> {});
     this.caller =
         blocking
             ? new BlockingCall<>(
-                keys.get(0), distinct.get(0), null, options, engine.env().nanoTime())
+                keys.get(0), distinctKeys.get(0), null, options, engine.env().nanoTime())
             : null;
   }
 
   /** Starts the first chunk. Chunks are serialized, so that quick ones do not recurse. */
   void begin() {
-    int chunk = Math.min(distinct.size(), cache.config().maxBulkSize());
+    int chunk = Math.min(distinctKeys.size(), cache.config().maxBulkSize());
     if (blocks() || engine.admit(cache.config().name(), done, chunk)) {
-      turns.execute(this::beginChunk);
+      serial.execute(this::beginChunk);
     }
   }
 
   private void beginChunk() {
-    int from = begun;
-    int to = Math.min(distinct.size(), from + cache.config().maxBulkSize());
+    int from = startedKeys;
+    int to = Math.min(distinctKeys.size(), from + cache.config().maxBulkSize());
     // Pause before checking for a caller that has left, or its resume could come first.
-    background.hold();
-    if (left || from == to) {
-      background.free();
+    background.pause();
+    if (callerLeft || from == to) {
+      background.resume();
       return;
     }
-    begun = to;
+    startedKeys = to;
     long now = engine.env().nanoTime();
     List<Call<K, V>> chunk = new ArrayList<>(to - from);
-    for (StoreKey storeKey : distinct.subList(from, to)) {
+    for (StoreKey storeKey : distinctKeys.subList(from, to)) {
       K key = requireNonNull(userKeys.get(storeKey));
       BulkCall<K, V> call = new BulkCall<>(this, key, storeKey, foreground, options, now);
-      call.setNesting(fromBatch, direct.contains(storeKey));
+      call.setNesting(fromBatch, recursiveKeys.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }
     foreground.expect(chunk);
-    reads.startTogether(chunk);
+    reads.startBatch(chunk);
   }
 
   /** Starts the background refresh, now that all stale keys of the chunk are known. */
-  private void onDecided() {
-    background.free();
+  private void onKeysCollected() {
+    background.resume();
   }
 
   private void onIdle() {
-    turns.execute(this::beginChunk);
+    serial.execute(this::beginChunk);
   }
 
   private void onInternalFailure(Throwable bug) {
@@ -184,7 +186,7 @@ final class BulkRead<K, V> {
 
   /** Schedules a step in the caller's context. Returns false if the caller has left. */
   boolean execute(Call.Step step) {
-    if (left) {
+    if (callerLeft) {
       return false;
     }
     if (caller != null) {
@@ -204,8 +206,8 @@ final class BulkRead<K, V> {
   }
 
   /** Leaves a key out of the batch, because another caller or process is loading it. */
-  void decided(BulkCall<K, V> call) {
-    foreground.decided(call.storeKey);
+  void stopWaitingFor(BulkCall<K, V> call) {
+    foreground.stopWaitingFor(call.storeKey);
   }
 
   /** Adds a key whose stale value was served to the background batch, and returns that batch. */
@@ -214,14 +216,14 @@ final class BulkRead<K, V> {
     return background;
   }
 
-  void loaded() {
+  void onKeyLoaded() {
     if (unloaded.decrementAndGet() == 0 && caller != null) {
-      caller.loadDone();
+      caller.onLoadDone();
     }
   }
 
-  void answered(BulkCall<K, V> call) {
-    foreground.decided(call.storeKey);
+  void onAnswered(BulkCall<K, V> call) {
+    foreground.stopWaitingFor(call.storeKey);
     if (unanswered.decrementAndGet() > 0) {
       return;
     }
@@ -236,10 +238,10 @@ final class BulkRead<K, V> {
   }
 
   private void leave() {
-    left = true;
+    callerLeft = true;
     calls.values().forEach(BulkCall::leave);
     foreground.leave();
-    background.free();
+    background.resume();
   }
 
   /**
@@ -253,30 +255,36 @@ final class BulkRead<K, V> {
     try {
       mine.await();
     } catch (PaddockInterruptedException e) {
-      throw interrupted(e);
+      throw interruptedException(e);
     } finally {
       leave();
     }
     BulkResult<K, V> result = result();
     for (Throwable failure : result.failures().values()) {
       if (failure instanceof PaddockInterruptedException) {
-        throw interrupted(failure);
+        throw interruptedException(failure);
       }
     }
-    return opened(result);
+    return throwIfClosed(result);
   }
 
-  private PaddockInterruptedException interrupted(Throwable cause) {
+  private PaddockInterruptedException interruptedException(Throwable cause) {
     return new PaddockInterruptedException(
-        "interrupted while reading " + distinct.size() + " keys of cache " + cache.config().name(),
+        "interrupted while reading "
+            + distinctKeys.size()
+            + " keys of cache "
+            + cache.config().name(),
         cause);
   }
 
-  private BulkResult<K, V> opened(BulkResult<K, V> result) {
+  private BulkResult<K, V> throwIfClosed(BulkResult<K, V> result) {
     for (Throwable failure : result.failures().values()) {
       if (failure instanceof PaddockClosedException) {
         throw new PaddockClosedException(
-            "closed while reading " + distinct.size() + " keys of cache " + cache.config().name());
+            "closed while reading "
+                + distinctKeys.size()
+                + " keys of cache "
+                + cache.config().name());
       }
     }
     return result;
@@ -284,7 +292,7 @@ final class BulkRead<K, V> {
 
   private void complete() {
     try {
-      done.complete(opened(result()));
+      done.complete(throwIfClosed(result()));
     } catch (RuntimeException | Error e) {
       done.completeExceptionally(e);
     }
@@ -316,7 +324,7 @@ final class BulkRead<K, V> {
   }
 
   /** Returns the future for the application. Cancelling it ends the read. */
-  <R> CompletableFuture<R> view(Function<BulkResult<K, V>, R> form) {
+  <R> CompletableFuture<R> view(Function<BulkResult<K, V>, R> mapper) {
     CompletableFuture<R> view = new CompletableFuture<>();
     CompletionStage<BulkResult<K, V>> ended = done;
     ended.whenComplete(
@@ -326,7 +334,7 @@ final class BulkRead<K, V> {
             return;
           }
           try {
-            view.complete(form.apply(result));
+            view.complete(mapper.apply(result));
           } catch (RuntimeException e) {
             view.completeExceptionally(e);
           }
@@ -342,7 +350,7 @@ final class BulkRead<K, V> {
     return view;
   }
 
-  static <K, V> BulkResult<K, V> nothing() {
+  static <K, V> BulkResult<K, V> emptyResult() {
     return new BulkResult<>(emptyMap(), emptySet(), emptyMap(), emptySet());
   }
 

@@ -102,7 +102,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public @Nullable V get(K key) {
-    return get(key, ownLoader(), defaults);
+    return get(key, defaultLoader(), defaults);
   }
 
   @Override
@@ -110,7 +110,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     requireNonNull(loader, "loader");
     checkTags(options);
     Lookup<V> kept = reads.nearValue(key, options);
-    return kept != null ? kept.value() : getFar(key, loader, options);
+    return kept != null ? kept.value() : getFromStore(key, loader, options);
   }
 
   /** Overrides the default method so that a near cache hit allocates no loader. */
@@ -118,10 +118,10 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   public @Nullable V get(K key, KeyLoader<? super K, ? extends V> loader) {
     requireNonNull(loader, "loader");
     Lookup<V> kept = reads.nearValue(key, defaults);
-    return kept != null ? kept.value() : getFar(key, Loader.of(loader), defaults);
+    return kept != null ? kept.value() : getFromStore(key, Loader.of(loader), defaults);
   }
 
-  private @Nullable V getFar(K key, Loader<K, V> loader, CallOptions<K, V> options) {
+  private @Nullable V getFromStore(K key, Loader<K, V> loader, CallOptions<K, V> options) {
     StoreKey storeKey = storeKey(key);
 
     BlockingCall<K, V> call =
@@ -133,19 +133,19 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public CompletableFuture<@Nullable V> getAsync(K key) {
-    return getAsync(key, ownLoader(), defaults);
+    return getAsync(key, defaultLoader(), defaults);
   }
 
   @Override
   public CompletableFuture<@Nullable V> getAsync(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    return async(key, loader, options, false).view();
+    return startAsync(key, loader, options, false).view();
   }
 
   @Override
   public CompletableFuture<@Nullable V> refresh(K key) {
-    return refresh(key, ownLoader());
+    return refresh(key, defaultLoader());
   }
 
   @Override
@@ -157,7 +157,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   public CompletableFuture<@Nullable V> refresh(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    return async(key, loader, options, true).view();
+    return startAsync(key, loader, options, true).view();
   }
 
   @Override
@@ -196,17 +196,17 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public CompletableFuture<Lookup<V>> lookupAsync(K key) {
-    return async(key, null, defaults, false).future;
+    return startAsync(key, null, defaults, false).future;
   }
 
   @Override
   public Map<K, V> getAll(Collection<? extends K> keys) {
-    return getAll(keys, ownBulkLoader(), defaults);
+    return getAll(keys, defaultBulkLoader(), defaults);
   }
 
   @Override
   public CompletableFuture<Map<K, V>> getAllAsync(Collection<? extends K> keys) {
-    return getAllAsync(keys, ownBulkLoader(), defaults);
+    return getAllAsync(keys, defaultBulkLoader(), defaults);
   }
 
   @Override
@@ -220,7 +220,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
     BulkRead<K, V> read = bulkRead(keys, loader, options, false);
     if (read == null) {
-      return CompletableFuture.completedFuture(BulkRead.<K, V>nothing().values());
+      return CompletableFuture.completedFuture(BulkRead.<K, V>emptyResult().values());
     }
     read.begin();
     return read.view(result -> BulkRead.values(name(), keys, result));
@@ -231,7 +231,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
     BulkRead<K, V> read = bulkRead(keys, loader, options, true);
     if (read == null) {
-      return BulkRead.nothing();
+      return BulkRead.emptyResult();
     }
     read.begin();
     return read.await();
@@ -242,7 +242,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
     BulkRead<K, V> read = bulkRead(keys, loader, options, false);
     if (read == null) {
-      return CompletableFuture.completedFuture(BulkRead.nothing());
+      return CompletableFuture.completedFuture(BulkRead.emptyResult());
     }
     read.begin();
     return read.view(result -> result);
@@ -269,7 +269,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
         : new BulkRead<>(parts, reads, asked, storeKeys, loader, options, blocking);
   }
 
-  private AsyncCall<K, V> async(
+  private AsyncCall<K, V> startAsync(
       K key, @Nullable Loader<K, V> loader, CallOptions<K, V> options, boolean refresh) {
     checkTags(options);
     StoreKey storeKey = storeKey(key);
@@ -303,7 +303,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     call.setContext(CallerContext.capture(config.taskDecorator()));
   }
 
-  private Loader<K, V> ownLoader() {
+  private Loader<K, V> defaultLoader() {
     Loader<K, V> loader = config.loader();
     if (loader == null) {
       loader = coalesced;
@@ -318,7 +318,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return loader;
   }
 
-  private BulkLoader<K, V> ownBulkLoader() {
+  private BulkLoader<K, V> defaultBulkLoader() {
     BulkLoader<K, V> loader = config.bulkLoader();
     if (loader == null) {
       throw new IllegalStateException(
@@ -347,11 +347,11 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   private void checkTags(CallOptions<K, V> options) {
     if (parts.barriers() == null && !options.tags().isEmpty()) {
-      throw untagged("the tags " + options.tags());
+      throw tagsNotEnabled("the tags " + options.tags());
     }
   }
 
-  private IllegalStateException untagged(String what) {
+  private IllegalStateException tagsNotEnabled(String what) {
     return new IllegalStateException(
         "cache " + name() + " was built without tags: set tagLag to use " + what);
   }
@@ -459,7 +459,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       String label, @Nullable String tag, String method) {
     Barriers barriers = parts.barriers();
     if (barriers == null) {
-      throw untagged(method);
+      throw tagsNotEnabled(method);
     }
     return changes.raise(barriers, label, tag);
   }

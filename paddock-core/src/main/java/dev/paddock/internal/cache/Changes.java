@@ -50,15 +50,15 @@ final class Changes {
   private final boolean returnWhenQueued;
   final Invalidations invalidations;
   private final WriteOrder order;
-  private final CacheCoordinator<?, ?> adopted;
+  private final CacheCoordinator<?, ?> coordinator;
   private final Map<Long, CompletableFuture<@Nullable Void>> pending = new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
 
   /** Puts that expired in a long queue are resent a few at a time, or they would expire again. */
   private final LoadGate resends = new LoadGate(64, Integer.MAX_VALUE);
 
-  Changes(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> adopted) {
-    this.adopted = adopted;
+  Changes(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
+    this.coordinator = coordinator;
     this.cache = cache;
     this.flights = flights;
     this.engine = cache.engine();
@@ -73,7 +73,7 @@ final class Changes {
   CompletableFuture<?> drain() {
     CompletableFuture<?>[] writes = pending.values().toArray(CompletableFuture[]::new);
     CompletableFuture<Void> replayed =
-        CompletableFuture.allOf(invalidations.flush(), adopted.drain());
+        CompletableFuture.allOf(invalidations.flush(), coordinator.drain());
     return writes.length == 0
         ? replayed
         : CompletableFuture.allOf(replayed, CompletableFuture.allOf(writes))
@@ -88,7 +88,7 @@ final class Changes {
           new StoreException("closed before the store confirmed the write", null, true));
     }
     invalidations.close();
-    adopted.close();
+    coordinator.close();
   }
 
   /**
@@ -172,7 +172,7 @@ final class Changes {
                           new StoreException(
                               "the store failed an earlier write to this key", null, false));
                     } else {
-                      afterReplay(key, then, () -> entry.accept(sending(key, ttl, then)));
+                      afterReplay(key, then, () -> entry.accept(putSender(key, ttl, then)));
                     }
                   }));
         });
@@ -213,7 +213,7 @@ final class Changes {
         });
   }
 
-  private StoreCallback<StoredEntry> sending(
+  private StoreCallback<StoredEntry> putSender(
       StoreKey key, EntryFactory.Ttl ttl, StoreCallback<PutOutcome> then) {
     return (entry, error) -> {
       if (entry == null) {
@@ -311,7 +311,7 @@ final class Changes {
         key,
         blocking,
         () -> queueRejected(key, hard),
-        done -> order.submit(key, blocking, outdate(key, hard, acceptQueued, done)));
+        done -> order.submit(key, blocking, invalidationWrite(key, hard, acceptQueued, done)));
   }
 
   CompletableFuture<@Nullable Void> invalidateAll(List<StoreKey> keys) {
@@ -334,13 +334,13 @@ final class Changes {
           for (StoreKey key : keys) {
             CompletableFuture<@Nullable Void> one = new CompletableFuture<>();
             results.put(key, one);
-            order.defer(key, outdate(key, true, returnWhenQueued, one));
+            order.defer(key, invalidationWrite(key, true, returnWhenQueued, one));
           }
           var unused = bulk.begin().whenComplete((nothing, error) -> complete(done, error));
         });
   }
 
-  private WriteOrder.Write outdate(
+  private WriteOrder.Write invalidationWrite(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detach(key);
     // Merged writes share this result. Each decides whether being queued counts as success.
@@ -411,34 +411,34 @@ final class Changes {
   void awaitInOrder(
       Supplier<StoreKey> key,
       CompletableFuture<@Nullable Void> done,
-      String doing,
+      String action,
       Runnable onInterrupt) {
     try {
-      await(done, doing, onInterrupt);
+      await(done, action, onInterrupt);
     } catch (PaddockInterruptedException e) {
       order.waitFor(key.get(), done);
       throw e;
     }
   }
 
-  static void await(CompletableFuture<@Nullable Void> done, String doing, Runnable onInterrupt) {
+  static void await(CompletableFuture<@Nullable Void> done, String action, Runnable onInterrupt) {
     try {
       done.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       onInterrupt.run();
       throw new PaddockInterruptedException(
-          "interrupted while " + doing + "; it may have happened", e);
+          "interrupted while " + action + "; it may have happened", e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof StoreException cause) {
         // A new exception, so that the stack trace shows the caller.
-        StoreException anew =
+        StoreException copy =
             new StoreException(
                 String.valueOf(cause.getMessage()), cause.getCause(), cause.mayHaveHappened());
         for (Throwable further : cause.getSuppressed()) {
-          anew.addSuppressed(further);
+          copy.addSuppressed(further);
         }
-        throw anew;
+        throw copy;
       }
       throw e.getCause() instanceof RuntimeException cause
           ? cause

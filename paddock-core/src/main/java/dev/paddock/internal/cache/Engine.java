@@ -60,11 +60,11 @@ public final class Engine {
   private final EngineContext context;
   private final LoadGate gate;
   private final LoadLimiters limiters;
-  private final ReentrantLock building = new ReentrantLock();
+  private final ReentrantLock buildLock = new ReentrantLock();
   private final Map<String, CacheEngine<?, ?>> caches = new ConcurrentSkipListMap<>();
   private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closed =
       new AtomicReference<>();
-  private final AtomicReference<@Nullable Thread> hook = new AtomicReference<>();
+  private final AtomicReference<@Nullable Thread> shutdownHook = new AtomicReference<>();
   private volatile @Nullable EngineContext adopted;
 
   /**
@@ -101,7 +101,7 @@ public final class Engine {
   /** Creates a cache that stores the application's keys and bytes unchanged. */
   public <K, V> Cache<K, V> openAdopted(
       CacheConfiguration<K, V> configuration, boolean requiresCopies) {
-    building.lock();
+    buildLock.lock();
     try {
       EngineContext known = adopted;
       if (known == null) {
@@ -110,7 +110,7 @@ public final class Engine {
       }
       return open(known, configuration, requiresCopies);
     } finally {
-      building.unlock();
+      buildLock.unlock();
     }
   }
 
@@ -126,7 +126,7 @@ public final class Engine {
     }
     CacheEngine<K, V> cache;
     KeySpace space;
-    building.lock();
+    buildLock.lock();
     try {
       LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
       cache = new CacheEngine<>(CacheParts.of(on, configuration, requiresCopies, limiter), gate);
@@ -142,7 +142,7 @@ public final class Engine {
       limiters.add(limiter);
       context.problems().register(cache.name(), cache.parts.wording());
     } finally {
-      building.unlock();
+      buildLock.unlock();
     }
     on.gateway().probe(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
     return cache;
@@ -218,7 +218,7 @@ public final class Engine {
               caches.values().forEach(cache -> cache.changes.invalidations.logLost());
             },
             "paddock-shutdown");
-    hook.set(thread);
+    shutdownHook.set(thread);
     Runtime.getRuntime().addShutdownHook(thread);
   }
 
@@ -236,7 +236,7 @@ public final class Engine {
     Environment.Timer timer = null;
     try {
       if (!done.isDone()) {
-        timer = scheduleLimit(limit);
+        timer = scheduleCloseTimeout(limit);
         CompletableFuture.anyOf(done, limit).get();
       }
       if (done.isDone()) {
@@ -258,7 +258,8 @@ public final class Engine {
   }
 
   /** Returns null if the environment is already closed, which is the last step of closing. */
-  private Environment.@Nullable Timer scheduleLimit(CompletableFuture<@Nullable Void> limit) {
+  private Environment.@Nullable Timer scheduleCloseTimeout(
+      CompletableFuture<@Nullable Void> limit) {
     try {
       return env.schedule(
           () -> limit.complete(null),
@@ -326,7 +327,7 @@ public final class Engine {
   }
 
   private void removeHook() {
-    Thread thread = hook.getAndSet(null);
+    Thread thread = shutdownHook.getAndSet(null);
     if (thread != null && thread != Thread.currentThread()) {
       try {
         Runtime.getRuntime().removeShutdownHook(thread);

@@ -54,7 +54,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
 
   @Override
   public <K> Invalidation ofKey(Cache<K, ?> cache, K key) {
-    StoreKey target = own(cache).storeKey(key);
+    StoreKey target = engineOf(cache).storeKey(key);
     long holdOff = Limits.millisRoundedUp(cache.configuration().holdOff());
     return new Invalidation(Invalidation.Kind.KEY, cache.name(), target, holdOff, 0);
   }
@@ -70,7 +70,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   }
 
   private Invalidation ofMarker(Invalidation.Kind kind, Cache<?, ?> cache, @Nullable String tag) {
-    Barriers barriers = own(cache).parts.barriers();
+    Barriers barriers = engineOf(cache).parts.barriers();
     if (barriers == null) {
       throw new IllegalStateException(
           "cache " + cache.name() + " was built without tags: set tagLag to use " + method(tag));
@@ -82,7 +82,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
 
   // The same configuration object means the same cache, also behind a decorator.
   @SuppressWarnings({"unchecked", "ReferenceEquality"})
-  private <K> CacheEngine<K, ?> own(Cache<K, ?> cache) {
+  private <K> CacheEngine<K, ?> engineOf(Cache<K, ?> cache) {
     CacheEngine<?, ?> built = caches.get(requireNonNull(cache, "cache").name());
     if (built == null || built.configuration() != cache.configuration()) {
       throw new IllegalArgumentException("cache " + cache.name() + " belongs to another Paddock");

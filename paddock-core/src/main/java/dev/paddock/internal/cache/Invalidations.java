@@ -120,7 +120,7 @@ final class Invalidations {
                 : gateway.store().expire(key, holdOffMillis),
         (nothing, error) -> {
           if (error == null) {
-            confirmed(dequeue);
+            onConfirmed(dequeue);
           }
           then.accept(error);
         });
@@ -145,14 +145,14 @@ final class Invalidations {
           cache.events().tagInvalidated(request.key(), tag);
           Runnable settled =
               () -> {
-                confirmed(dequeue);
+                onConfirmed(dequeue);
                 then.accept(null);
               };
           cache.engine().schedule(settled, Barriers.SETTLING_NANOS);
         });
   }
 
-  private void confirmed(Runnable dequeue) {
+  private void onConfirmed(Runnable dequeue) {
     dequeue.run();
     if (queue.isEmpty()) {
       cache.events().replayQueueEmpty();
@@ -198,7 +198,7 @@ final class Invalidations {
     if (queued) {
       cache.events().invalidationQueued(key);
       // A concurrent read may have replayed it already.
-      confirmed(() -> {});
+      onConfirmed(() -> {});
     }
     // While closing there may be no further replay, so callers must not rely on one.
     return queued && !cache.engine().isClosed();
@@ -247,18 +247,18 @@ final class Invalidations {
           if (error == null) {
             cache.events().invalidated(key, hard);
           }
-          replayed(key, error, done);
+          onReplayed(key, error, done);
         });
     return done;
   }
 
   private CompletionStage<?> replayTag(Barriers barriers, String label, @Nullable String tag) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    sendTag(barriers, label, tag, error -> replayed(barriers.keyOf(label), error, done));
+    sendTag(barriers, label, tag, error -> onReplayed(barriers.keyOf(label), error, done));
     return done;
   }
 
-  private void replayed(
+  private void onReplayed(
       StoreKey key, @Nullable StoreException error, CompletableFuture<@Nullable Void> done) {
     if (error == null) {
       cache.events().invalidationReplayed(key);

@@ -60,7 +60,7 @@ final class ReadCoalescer<K, V> {
         if (top == ENDED) {
           return false;
         }
-        call.collected = callOf(top);
+        call.nextInBatch = callOf(top);
         if (newest.compareAndSet(top, call)) {
           return true;
         }
@@ -72,8 +72,8 @@ final class ReadCoalescer<K, V> {
       Call<K, V> oldest = null;
       Call<K, V> next = newest.get() == null ? null : callOf(newest.getAndSet(null));
       while (next != null) {
-        Call<K, V> before = next.collected;
-        next.collected = oldest;
+        Call<K, V> before = next.nextInBatch;
+        next.nextInBatch = oldest;
         oldest = next;
         next = before;
       }
@@ -101,14 +101,14 @@ final class ReadCoalescer<K, V> {
     read(call, call.blocks());
   }
 
-  private void read(Call<K, V> call, boolean here) {
+  private void read(Call<K, V> call, boolean mayBlock) {
     while (true) {
       Slot<K, V> slot = slots.get(call.storeKey);
       if (slot == null) {
         Slot<K, V> mine = new Slot<>();
         slot = slots.putIfAbsent(call.storeKey, mine);
         if (slot == null) {
-          send(mine, call, here);
+          send(mine, call, mayBlock);
           return;
         }
       }
@@ -121,13 +121,14 @@ final class ReadCoalescer<K, V> {
   /**
    * Sends one GET for a linked list of calls.
    *
-   * @param here whether the current thread belongs to the only call, and may block for this reply
+   * @param mayBlock whether the current thread belongs to the only call, and may block for this
+   *     reply
    */
-  private void send(Slot<K, V> slot, Call<K, V> first, boolean here) {
+  private void send(Slot<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
     // After a replay, the GET is sent by a thread of the store, which must not block.
-    Thread caller = here ? Thread.currentThread() : null;
+    Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.ask(
         cache,
         "GET",
@@ -141,7 +142,7 @@ final class ReadCoalescer<K, V> {
             // A miss runs no user code, so no caller's thread is woken. The calls go on as a group,
             // because the next command is sent after all of them began.
             List<Call<K, V>> calls = listOf(first);
-            addLoading(calls, slot);
+            addQueuedLoaders(calls, slot);
             sendNext(slot, key);
             onMissing.accept(calls);
             return;
@@ -162,8 +163,8 @@ final class ReadCoalescer<K, V> {
     while (next != null) {
       Call<K, V> call = next;
       // Unlink the call before it can join another list.
-      next = call.collected;
-      call.collected = null;
+      next = call.nextInBatch;
+      call.nextInBatch = null;
       call.execute(() -> onRead.accept(call, reply, error));
     }
   }
@@ -173,8 +174,8 @@ final class ReadCoalescer<K, V> {
     Call<K, V> next = first;
     while (next != null) {
       Call<K, V> call = next;
-      next = call.collected;
-      call.collected = null;
+      next = call.nextInBatch;
+      call.nextInBatch = null;
       all.add(call);
     }
     return all;
@@ -184,15 +185,15 @@ final class ReadCoalescer<K, V> {
    * Adds the queued calls that have a loader to those that missed, which saves a GET. An outdated
    * miss is harmless to them, because their request for the lease reads the key again.
    */
-  private void addLoading(List<Call<K, V>> calls, Slot<K, V> slot) {
+  private void addQueuedLoaders(List<Call<K, V>> calls, Slot<K, V> slot) {
     Call<K, V> next = slot.take();
     while (next != null) {
       Call<K, V> call = next;
-      next = call.collected;
+      next = call.nextInBatch;
       if (call.loader == null) {
         slot.add(call);
       } else {
-        call.collected = null;
+        call.nextInBatch = null;
         calls.add(call);
       }
     }

@@ -77,7 +77,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /** Answers a call from the near cache; false if that has no answer. */
-  private boolean answeredNear(Call<K, V> call) {
+  private boolean tryNearCache(Call<K, V> call) {
     NearCache<K, V> from = near;
     if (from == null) {
       return false;
@@ -95,13 +95,13 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       call.fail(closed(call));
       return;
     }
-    if (!answeredNear(call) && !startUnread(call)) {
+    if (!tryNearCache(call) && !tryStartWithoutRead(call)) {
       reads.readHere(call);
     }
   }
 
   /** Starts a call that need not read first; false if it has to. */
-  private boolean startUnread(Call<K, V> call) {
+  private boolean tryStartWithoutRead(Call<K, V> call) {
     Loader<K, V> loader = call.loader;
     if (!enabled || call.isDirect() || call.options.isBypassed()) {
       if (loader == null) {
@@ -120,17 +120,17 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /** Starts calls for different keys, which read together. */
-  void startTogether(List<Call<K, V>> calls) {
+  void startBatch(List<Call<K, V>> calls) {
     List<Call<K, V>> reading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
       if (engine.isClosed()) {
         call.fail(closed(call));
-      } else if (!answeredNear(call) && !startUnread(call)) {
+      } else if (!tryNearCache(call) && !tryStartWithoutRead(call)) {
         reading.add(call);
       }
     }
     if (!reading.isEmpty()) {
-      readTogether(reading);
+      readBatch(reading);
     }
   }
 
@@ -208,7 +208,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private void miss(Call<K, V> call) {
     reportMiss(call);
     if (call.loader == null) {
-      call.answerHere(missing());
+      call.answerInline(missing());
     } else {
       flights.enter(List.of(call), false);
     }
@@ -219,7 +219,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /** Decodes an entry. If that fails, it treats the call as a miss and returns null. */
-  private @Nullable V decoded(Call<K, V> call, StoredEntry entry) {
+  private @Nullable V decodeOrMiss(Call<K, V> call, StoredEntry entry) {
     try {
       return cache.coder().decode(entry);
     } catch (RuntimeException e) {
@@ -244,7 +244,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
 
     int[] tagStamps = tagStamps(entry);
-    if (passes(call, entry, () -> useAcquired(call, entry))) {
+    if (validate(call, entry, () -> useAcquired(call, entry))) {
       hit(call, entry, tagStamps);
     }
   }
@@ -254,7 +254,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /** Reads several keys in one round trip, without the {@link ReadCoalescer}. */
-  private void readTogether(List<Call<K, V>> calls) {
+  private void readBatch(List<Call<K, V>> calls) {
     Function<StoreKey, CompletionStage<ReadReply>> replies =
         gateway.readAll(calls.stream().map(call -> call.storeKey).toList());
     for (Call<K, V> call : calls) {
@@ -275,7 +275,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
 
   private void useRead(Call<K, V> call, StoredEntry entry) {
     int[] tagStamps = tagStamps(entry);
-    if (!passes(call, entry, () -> useRead(call, entry))) {
+    if (!validate(call, entry, () -> useRead(call, entry))) {
       return;
     }
     call.onTagCheckPassed(entry);
@@ -304,9 +304,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
    * Checks an entry's schema version and tags. If it returns false, the call has become a miss or
    * is waiting for the tags' invalidation timestamps.
    *
-   * @param again runs if the entry turns out to be valid once those timestamps have been read
+   * @param onValid runs if the entry turns out to be valid once those timestamps have been read
    */
-  private boolean passes(Call<K, V> call, StoredEntry entry, Runnable again) {
+  private boolean validate(Call<K, V> call, StoredEntry entry, Runnable onValid) {
     String mismatch = policy.mismatch(entry);
     if (mismatch != null) {
       replaceBroken(call, entry, mismatch);
@@ -327,7 +327,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
                       onRead(call, null, error);
                     } else if (resolved == Barriers.Verdict.GOOD) {
                       call.onTagCheckPassed(entry);
-                      again.run();
+                      onValid.run();
                     } else {
                       replaceOutdated(call, entry, resolved);
                     }
@@ -357,7 +357,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (entry.negative()) {
       answer = new Lookup<>(Lookup.State.ABSENT, null, false);
     } else {
-      V value = decoded(call, entry);
+      V value = decodeOrMiss(call, entry);
       if (value == null) {
         return false;
       }
@@ -378,12 +378,12 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
           call.nearStamp,
           tagStamps);
     }
-    call.answerHere(answer);
+    call.answerInline(answer);
     return true;
   }
 
   private boolean serveStale(Call<K, V> call, StoredEntry entry, long nowMillis) {
-    V value = decoded(call, entry);
+    V value = decodeOrMiss(call, entry);
     if (value == null) {
       return false;
     }
@@ -391,14 +391,14 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
         call.storeKey,
         Duration.ofMillis(Math.max(0, nowMillis - entry.softExpiryMillis())),
         call.missed);
-    call.answerHere(new Lookup<>(Lookup.State.PRESENT, value, true));
+    call.answerInline(new Lookup<>(Lookup.State.PRESENT, value, true));
     return true;
   }
 
   @Override
   public void useStale(Call<K, V> call, StoredEntry entry) {
     if (entry.negative()) {
-      call.answerHere(new Lookup<>(Lookup.State.ABSENT, null, true));
+      call.answerInline(new Lookup<>(Lookup.State.ABSENT, null, true));
     } else {
       serveStale(call, entry, gateway.store().nowMillis(call.storeKey));
     }

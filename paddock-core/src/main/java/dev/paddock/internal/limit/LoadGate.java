@@ -23,88 +23,90 @@ import org.jspecify.annotations.Nullable;
 public final class LoadGate {
   public static final int NO_LIMIT = Integer.MAX_VALUE;
 
-  private final int most;
-  private final int mostQueued;
+  private final int maxRunning;
+  private final int maxQueued;
   private final ShortLock lock = new ShortLock();
-  private final ArrayDeque<Ticket> line = new ArrayDeque<>();
+  private final ArrayDeque<Ticket> queue = new ArrayDeque<>();
   private int running;
   private int runningUnconnected;
-  private boolean reserves;
+  private boolean hasReserve;
 
-  public LoadGate(int most, int mostQueued) {
-    this.most = most;
-    this.mostQueued = mostQueued;
+  public LoadGate(int maxRunning, int maxQueued) {
+    this.maxRunning = maxRunning;
+    this.maxQueued = maxQueued;
   }
 
   /** The limits of one cache. */
-  public final class Room {
-    private final int mostHere;
-    private final int mostQueuedHere;
-    private int runningHere;
-    private int unconnectedHere;
-    private int queuedHere;
-    private boolean reservesHere;
+  public final class Partition {
+    private final int cacheMaxRunning;
+    private final int cacheMaxQueued;
+    private int cacheRunning;
+    private int cacheUnconnected;
+    private int cacheQueued;
+    private boolean cacheHasReserve;
 
-    private Room(int most, int mostQueued) {
-      this.mostHere = most;
-      this.mostQueuedHere = mostQueued;
+    private Partition(int maxRunning, int maxQueued) {
+      this.cacheMaxRunning = maxRunning;
+      this.cacheMaxQueued = maxQueued;
     }
 
     /** Returns whether the process has a limit over all caches. */
     public boolean hasProcessLimit() {
-      return most != NO_LIMIT;
+      return maxRunning != NO_LIMIT;
     }
 
     /** Returns whether the cache or the process has a limit. */
     public boolean isLimited() {
-      return most != NO_LIMIT || mostHere != NO_LIMIT;
+      return maxRunning != NO_LIMIT || cacheMaxRunning != NO_LIMIT;
     }
 
     /** Reserves a permit of the cache and the process for loads that have a database connection. */
     public void reserve() {
       lock.lock();
       try {
-        reserves = most > 1;
-        reservesHere = mostHere > 1;
+        hasReserve = maxRunning > 1;
+        cacheHasReserve = cacheMaxRunning > 1;
       } finally {
         lock.unlock();
       }
     }
 
-    private boolean hasPlace(Ticket ticket) {
+    private boolean canAdmit(Ticket ticket) {
       boolean onlyReserve =
-          (reserves && runningUnconnected >= most - 1)
-              || (reservesHere && unconnectedHere >= mostHere - 1);
-      return running < most && runningHere < mostHere && (ticket.connected || !onlyReserve);
+          (hasReserve && runningUnconnected >= maxRunning - 1)
+              || (cacheHasReserve && cacheUnconnected >= cacheMaxRunning - 1);
+      return running < maxRunning
+          && cacheRunning < cacheMaxRunning
+          && (ticket.connected || !onlyReserve);
     }
 
     /** Requests a permit for a load that has no database connection. */
-    public @Nullable Ticket enter(Runnable onPlace) {
-      return enter(false, onPlace);
+    public @Nullable Ticket enter(Runnable onAdmitted) {
+      return enter(false, onAdmitted);
     }
 
     /**
      * Requests a permit.
      *
-     * @param onPlace runs when a queued request gets its permit, possibly before this method
+     * @param onAdmitted runs when a queued request gets its permit, possibly before this method
      *     returns
      * @return a ticket that the caller must give back, or null if the queue is full
      */
-    public @Nullable Ticket enter(boolean connected, Runnable onPlace) {
-      Ticket ticket = new Ticket(this, onPlace);
+    public @Nullable Ticket enter(boolean connected, Runnable onAdmitted) {
+      Ticket ticket = new Ticket(this, onAdmitted);
       ticket.connected = connected;
       if (!isLimited()) {
-        ticket.state = State.FREE;
+        ticket.state = State.UNCOUNTED;
         return ticket;
       }
       lock.lock();
       try {
-        if (hasPlace(ticket)) {
+        if (canAdmit(ticket)) {
           ticket.admit();
-        } else if (line.size() < mostQueued && queuedHere < mostQueuedHere) {
+        } else if (queue.size() < maxQueued && cacheQueued < cacheMaxQueued) {
           ticket.state = State.QUEUED;
-          queuedHere++;
-          line.add(ticket);
+          cacheQueued++;
+          queue.add(ticket);
         } else {
           return null;
         }
@@ -115,43 +117,43 @@ public final class LoadGate {
     }
 
     /** Admits a load without counting it, because another load is waiting for it. */
-    public Ticket enterBeside() {
+    public Ticket enterUncounted() {
       Ticket ticket = new Ticket(this, () -> {});
-      ticket.state = State.FREE;
+      ticket.state = State.UNCOUNTED;
       return ticket;
     }
   }
 
   private enum State {
     QUEUED,
-    IN,
-    FREE,
-    OUT
+    ADMITTED,
+    UNCOUNTED,
+    RELEASED
   }
 
   /** A request for a permit, either granted or queued. */
   public final class Ticket {
-    private final Room room;
-    private final Runnable onPlace;
-    private volatile State state = State.OUT;
+    private final Partition partition;
+    private final Runnable onAdmitted;
+    private volatile State state = State.RELEASED;
     private boolean connected;
 
-    private Ticket(Room room, Runnable onPlace) {
-      this.room = room;
-      this.onPlace = onPlace;
+    private Ticket(Partition partition, Runnable onAdmitted) {
+      this.partition = partition;
+      this.onAdmitted = onAdmitted;
     }
 
     private void admit() {
-      state = State.IN;
+      state = State.ADMITTED;
       count(1);
     }
 
     private void count(int change) {
       running += change;
-      room.runningHere += change;
+      partition.cacheRunning += change;
       if (!connected) {
         runningUnconnected += change;
-        room.unconnectedHere += change;
+        partition.cacheUnconnected += change;
       }
     }
 
@@ -167,45 +169,45 @@ public final class LoadGate {
       } finally {
         lock.unlock();
       }
-      next.forEach(ticket -> ticket.onPlace.run());
+      next.forEach(ticket -> ticket.onAdmitted.run());
     }
 
-    public boolean isIn() {
+    public boolean isAdmitted() {
       State now = state;
-      return now == State.IN || now == State.FREE;
+      return now == State.ADMITTED || now == State.UNCOUNTED;
     }
 
     /** Returns the permit or leaves the queue. Idempotent. */
     public void leave() {
-      if (state == State.FREE) {
+      if (state == State.UNCOUNTED) {
         return;
       }
       List<Ticket> next = List.of();
       lock.lock();
       try {
-        if (state == State.IN) {
+        if (state == State.ADMITTED) {
           count(-1);
           next = admitNext();
         } else if (state == State.QUEUED) {
-          room.queuedHere--;
-          line.remove(this);
+          partition.cacheQueued--;
+          queue.remove(this);
         }
-        state = State.OUT;
+        state = State.RELEASED;
       } finally {
         lock.unlock();
       }
-      next.forEach(ticket -> ticket.onPlace.run());
+      next.forEach(ticket -> ticket.onAdmitted.run());
     }
   }
 
   private List<Ticket> admitNext() {
     List<Ticket> admitted = new ArrayList<>();
-    Iterator<Ticket> waiting = line.iterator();
-    while (waiting.hasNext() && running < most) {
+    Iterator<Ticket> waiting = queue.iterator();
+    while (waiting.hasNext() && running < maxRunning) {
       Ticket ticket = waiting.next();
-      if (ticket.room.hasPlace(ticket)) {
+      if (ticket.partition.canAdmit(ticket)) {
         waiting.remove();
-        ticket.room.queuedHere--;
+        ticket.partition.cacheQueued--;
         ticket.admit();
         admitted.add(ticket);
       }
@@ -213,8 +215,8 @@ public final class LoadGate {
     return admitted;
   }
 
-  public Room room(int most, int mostQueued) {
-    return new Room(most, mostQueued);
+  public Partition partition(int maxRunning, int maxQueued) {
+    return new Partition(maxRunning, maxQueued);
   }
 
   /**
@@ -231,12 +233,12 @@ public final class LoadGate {
                 issued.thenAccept(ticket -> engine.execute(() -> task.accept(ticket::leave)));
           }
         };
-    Ticket ticket = room(NO_LIMIT, NO_LIMIT).enter(start);
+    Ticket ticket = partition(NO_LIMIT, NO_LIMIT).enter(start);
     if (ticket == null) {
       return false;
     }
     issued.complete(ticket);
-    if (ticket.isIn()) {
+    if (ticket.isAdmitted()) {
       start.run();
     }
     return true;

@@ -79,7 +79,7 @@ public final class LoadLimiter {
 
   private final Map<String, AtomicInteger> refreshLengths = new HashMap<>();
 
-  private Set<String> awaited = new HashSet<>();
+  private Set<String> remoteWaits = new HashSet<>();
 
   /** The permits in use, without the reserved one. */
   private int running;
@@ -141,7 +141,7 @@ public final class LoadLimiter {
     execute(
         () -> {
           if (reserve == null && limit.permits() > 1) {
-            lease.setOneAside();
+            lease.excludeReservedPermit();
             reserve =
                 new PermitLease(
                     engine,
@@ -246,8 +246,8 @@ public final class LoadLimiter {
       unreported.remove(permit);
       reported.remove(permit);
       permit.lenders.clear();
-      if (permit.counted != null) {
-        permit.counted.decrementAndGet();
+      if (permit.queueLength != null) {
+        permit.queueLength.decrementAndGet();
       }
     }
   }
@@ -371,9 +371,9 @@ public final class LoadLimiter {
     if (reserve != null && reserve.needsReport(runningReserved, wantedReserved, wantedReserved)) {
       reserve.report(runningReserved, wantedReserved, wantedReserved, List.of());
     }
-    if (!lease.isAsking()) {
-      announce(reported);
-      announce(unreported);
+    if (!lease.isAwaitingReply()) {
+      queueOrRefuse(reported);
+      queueOrRefuse(unreported);
     }
     if (!watchingWaits && !blocked.isEmpty()) {
       watchingWaits = true;
@@ -404,9 +404,12 @@ public final class LoadLimiter {
    * Notifies requests that they are queued, or refuses them if the queue is full. This happens only
    * after the store has had the chance to grant more permits.
    */
-  private void announce(Set<Permit> permits) {
+  private void queueOrRefuse(Set<Permit> permits) {
     for (Permit permit : List.copyOf(permits)) {
-      if (permit.connected && !permit.reserveAsked && reserve != null && reserve.isAsking()) {
+      if (permit.connected
+          && !permit.reserveAsked
+          && reserve != null
+          && reserve.isAwaitingReply()) {
         continue;
       }
       permits.remove(permit);
@@ -418,7 +421,7 @@ public final class LoadLimiter {
         permit.listener.accept(Outcome.REFUSED);
       } else {
         length.incrementAndGet();
-        permit.counted = length;
+        permit.queueLength = length;
         permit.listener.accept(Outcome.QUEUED);
         if (permit.released) {
           // Its callers have left. The release runs after this loop, too late for the next load.
@@ -430,12 +433,12 @@ public final class LoadLimiter {
 
   private void onAnswer(List<String> waits) {
     grant();
-    awaited = new HashSet<>(waits);
-    if (!awaited.isEmpty() && !engine.isClosed()) {
+    remoteWaits = new HashSet<>(waits);
+    if (!remoteWaits.isEmpty() && !engine.isClosed()) {
       for (Permit permit : List.copyOf(queued)) {
         for (Claim claim : permit.claims) {
-          if (awaited.contains(BlockedCalls.NESTED + claim.key)) {
-            claim.giveWay.run();
+          if (remoteWaits.contains(BlockedCalls.NESTED + claim.key)) {
+            claim.yieldLease.run();
           }
         }
         if (!permit.foreground && isAwaited(permit, BlockedCalls.FOREGROUND)) {
@@ -445,15 +448,15 @@ public final class LoadLimiter {
       }
     }
     grant();
-    if (awaited.contains(BlockedCalls.BLOCKED)) {
+    if (remoteWaits.contains(BlockedCalls.BLOCKED)) {
       breakCycle();
     }
-    announce(reported);
+    queueOrRefuse(reported);
   }
 
   private boolean isAwaited(Permit permit, String how) {
-    return !awaited.isEmpty()
-        && permit.claims.stream().anyMatch(claim -> awaited.contains(how + claim.key));
+    return !remoteWaits.isEmpty()
+        && permit.claims.stream().anyMatch(claim -> remoteWaits.contains(how + claim.key));
   }
 
   /** Runs one nested load beyond the limit if the queue is stuck, to break a deadlock. */

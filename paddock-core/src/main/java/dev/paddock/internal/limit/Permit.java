@@ -40,10 +40,10 @@ public final class Permit {
     @Nullable Permit permit;
 
     /** Runs when a loader in another process waits for the key while it is queued here. */
-    final Runnable giveWay;
+    final Runnable yieldLease;
 
-    public Claim(StoreKey key, Runnable giveWay) {
-      this.giveWay = giveWay;
+    public Claim(StoreKey key, Runnable yieldLease) {
+      this.yieldLease = yieldLease;
       this.key = BlockedCalls.digest(key);
     }
   }
@@ -74,7 +74,7 @@ public final class Permit {
   boolean parked;
 
   /** The queue length to decrement when this request leaves the queue; null if not counted. */
-  @Nullable AtomicInteger counted;
+  @Nullable AtomicInteger queueLength;
 
   /** The nested loads that share this permit, outermost first; null unless it is granted. */
   @Nullable Deque<Permit> users;
@@ -119,7 +119,7 @@ public final class Permit {
   }
 
   /** Schedules the permit's release, in case an asynchronous load never completes. */
-  public void expireIfForgotten(Duration maxLoadTime, CacheEvents events) {
+  public void scheduleExpiry(Duration maxLoadTime, CacheEvents events) {
     expiry =
         limiter.engine.schedule(
             () -> {

@@ -57,7 +57,7 @@ final class PermitLease {
   private final String id;
   private final Executor serial;
   private final Consumer<List<String>> onAnswer;
-  private final List<CompletableFuture<Boolean>> stopping = new ArrayList<>();
+  private final List<CompletableFuture<Boolean>> pendingLeaves = new ArrayList<>();
 
   private int size;
   private int reserved;
@@ -66,13 +66,13 @@ final class PermitLease {
   private long answeredNanos;
   private int allowed;
   private int held;
-  private boolean due;
+  private boolean reportDue;
   private boolean inProgress;
   private boolean fallback;
   private boolean unsupported;
   private boolean leaving;
   private boolean failed;
-  private boolean suspected;
+  private boolean outageSuspected;
   private long replies;
 
   private boolean member;
@@ -83,7 +83,7 @@ final class PermitLease {
   private int formerProcesses;
 
   private @Nullable HintSubscription subscription;
-  private boolean notified;
+  private boolean subscribed;
   private boolean subscriptionFailed;
   private long subscribedNanos;
   private Environment.Timer timer = () -> {};
@@ -112,11 +112,11 @@ final class PermitLease {
   }
 
   /** Shrinks this lease by the reserved permit, which has a lease of its own. */
-  void setOneAside() {
+  void excludeReservedPermit() {
     reserved = 1;
     size--;
     // Idle permits were counted against the larger size, so they must be asked for again.
-    due |= allowed > 0;
+    reportDue |= allowed > 0;
     allowed = fallback ? Math.min(allowed, fallbackShare()) : 0;
   }
 
@@ -139,7 +139,7 @@ final class PermitLease {
   }
 
   /** Returns whether a report is in progress that may bring more permits. */
-  boolean isAsking() {
+  boolean isAwaitingReply() {
     return inProgress && !fallback;
   }
 
@@ -172,25 +172,25 @@ final class PermitLease {
   }
 
   void reportSoon() {
-    due = true;
+    reportDue = true;
   }
 
   /** Reports immediately, and falls back on the local share unless the store replies promptly. */
   void suspectOutage() {
-    if (fallback || suspected) {
+    if (fallback || outageSuspected) {
       return;
     }
-    suspected = true;
-    due = true;
+    outageSuspected = true;
+    reportDue = true;
     long before = replies;
     engine.schedule(
         () ->
             serial.execute(
                 () -> {
                   if (replies == before) {
-                    suspected = false;
+                    outageSuspected = false;
                     // Only a report can end the fallback, and an idle lease schedules none.
-                    due = true;
+                    reportDue = true;
                     fallBack(UNREACHABLE);
                   }
                 }),
@@ -201,11 +201,11 @@ final class PermitLease {
   void leave(boolean permanently, CompletableFuture<Boolean> done) {
     leaving |= permanently;
     if (unsupported || !(member || inProgress)) {
-      rest();
+      deactivate();
       done.complete(true);
     } else {
-      stopping.add(done);
-      due = true;
+      pendingLeaves.add(done);
+      reportDue = true;
     }
   }
 
@@ -214,14 +214,14 @@ final class PermitLease {
    * notification when permits become free.
    */
   boolean needsReport(int running, int foreground, int wanted) {
-    if (inProgress || unsupported || (engine.isClosed() && stopping.isEmpty())) {
+    if (inProgress || unsupported || (engine.isClosed() && pendingLeaves.isEmpty())) {
       return false;
     }
     boolean surplus = running < held && (reply.contended() || leaving);
     boolean shortage =
         (foreground > Math.max(running, sent.foreground()) && sent.foreground() <= held)
             || (wanted > Math.max(running, sent.wanted()) && sent.wanted() <= held);
-    return due || (!fallback && (surplus || shortage));
+    return reportDue || (!fallback && (surplus || shortage));
   }
 
   private PermitRequest request(
@@ -237,22 +237,22 @@ final class PermitLease {
         wanted,
         waits,
         member ? processes : 0,
-        leaving || !stopping.isEmpty()
+        leaving || !pendingLeaves.isEmpty()
             ? 0
             : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
   }
 
   void report(int running, int foreground, int wanted, List<String> waits) {
     timer.cancel();
-    due = false;
+    reportDue = false;
     inProgress = true;
     allowed = fallback && wanted > 0 ? allowed : Math.min(allowed(), running);
     fallback &= wanted > 0;
     held = Math.max(running, allowed);
     PermitRequest request = request(sent.sequence() + 1, held, foreground, wanted, waits);
     sent = request;
-    List<CompletableFuture<Boolean>> stops = List.copyOf(stopping);
-    stopping.clear();
+    List<CompletableFuture<Boolean>> stops = List.copyOf(pendingLeaves);
+    pendingLeaves.clear();
     Gateway gateway = engine.gateway();
     Duration sinceFailure = gateway.sinceFailure();
     boolean lastTry =
@@ -272,12 +272,12 @@ final class PermitLease {
                   } else {
                     onFailure(lastTry);
                   }
-                  if (!stops.isEmpty() && stopping.isEmpty() && isIdle()) {
+                  if (!stops.isEmpty() && pendingLeaves.isEmpty() && isIdle()) {
                     // Another report would join the fleet again.
-                    due = false;
-                    rest();
+                    reportDue = false;
+                    deactivate();
                   } else if (engine.isClosed()) {
-                    rest();
+                    deactivate();
                   }
                   stops.forEach(done -> done.complete(true));
                 }),
@@ -290,10 +290,10 @@ final class PermitLease {
 
   private void onReply(PermitReply answer, long sentNanos) {
     replies++;
-    suspected = false;
+    outageSuspected = false;
     if (answer.processes() == 0) {
       unsupported = true;
-      stopping.forEach(done -> done.complete(true));
+      pendingLeaves.forEach(done -> done.complete(true));
       fallBack("is not supported by this store");
       return;
     }
@@ -323,7 +323,7 @@ final class PermitLease {
     }
     processes = answer.processes();
     subscribe();
-    long renewal = Math.min(limit.leaseTime().toNanos() / 3, notified ? RENEW_NANOS : POLL_NANOS);
+    long renewal = Math.min(limit.leaseTime().toNanos() / 3, subscribed ? RENEW_NANOS : POLL_NANOS);
     scheduleNext(
         Math.min(
             renewal - (engine.env().nanoTime() - sentNanos),
@@ -336,7 +336,7 @@ final class PermitLease {
     failed = !isIdle();
     if (!lastTry) {
       failed = true;
-      due = true;
+      reportDue = true;
       return;
     }
     scheduleNext(RETRY_NANOS);
@@ -361,7 +361,7 @@ final class PermitLease {
     if (isIdle() && !member) {
       return;
     }
-    Runnable next = isIdle() ? this::rest : this::reportSoon;
+    Runnable next = isIdle() ? this::deactivate : this::reportSoon;
     timer =
         engine.schedule(
             () ->
@@ -402,22 +402,22 @@ final class PermitLease {
   private void onNotified(int count, boolean report) {
     if (member) {
       processes = count > 0 ? count : processes;
-      due |= report;
+      reportDue |= report;
     }
   }
 
   private void onSubscribed(HintSubscription opened, boolean ready) {
     if (opened.equals(subscription)) {
-      notified = ready;
+      subscribed = ready;
       subscriptionFailed = !ready;
-      due |= ready && !isIdle();
+      reportDue |= ready && !isIdle();
     }
   }
 
-  private void rest() {
+  private void deactivate() {
     timer.cancel();
     member = false;
-    notified = false;
+    subscribed = false;
     if (subscription != null) {
       subscription.close();
       subscription = null;

@@ -28,7 +28,7 @@ public final class WastedTime {
   private final ShortLock lock = new ShortLock();
   private volatile long timeoutNanos;
   private volatile long latestNanos;
-  private volatile int lastsTimeouts;
+  private volatile int expiryInTimeouts;
 
   /** Counted in timeouts, so that one long timeout does not count as several short ones. */
   private volatile double wasted;
@@ -48,7 +48,7 @@ public final class WastedTime {
         timeoutNanos = Math.max(loadNanos, MIN_TIMEOUT_NANOS);
         latestNanos = env.nanoTime();
       }
-      lastsTimeouts = timedOut ? IDLE_TIMEOUTS : RECOVERY_TIMEOUTS;
+      expiryInTimeouts = timedOut ? IDLE_TIMEOUTS : RECOVERY_TIMEOUTS;
       double share = (double) loadNanos / timeoutNanos;
       wasted = Math.max(0, Math.min(before + (timedOut ? share : -share), MAX_TIMEOUTS));
     } finally {
@@ -62,7 +62,7 @@ public final class WastedTime {
   }
 
   private boolean isRecent() {
-    return env.nanoTime() - latestNanos < lastsTimeouts * timeoutNanos;
+    return env.nanoTime() - latestNanos < expiryInTimeouts * timeoutNanos;
   }
 
   /** Returns whether this many timeouts have passed since a call began. */

@@ -62,7 +62,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public void answerHere(Lookup<V> result) {
+  public void answerInline(Lookup<V> result) {
     future.complete(result);
   }
 
@@ -82,7 +82,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public void loadDone() {}
+  public void onLoadDone() {}
 
   @Override
   public boolean isGone() {

@@ -54,7 +54,7 @@ final class BatchPermit<K, V> {
           onDone = then;
           for (LoadRun<K, V> run : runs) {
             if (run.permits != null) {
-              run.permits.inBatch(() -> serial.execute(() -> leave(run)));
+              run.permits.onBatchRequest(() -> serial.execute(() -> leave(run)));
             }
           }
           permit.limiter.request(permit, false);

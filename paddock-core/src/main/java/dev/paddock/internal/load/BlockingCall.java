@@ -38,7 +38,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     }
   }
 
-  private record Failed(Throwable why) {}
+  private record Failed(Throwable cause) {}
 
   private static final VarHandle MAILBOX = field("mailbox", Mail.class);
   private static final VarHandle OUTCOME = field("outcome", Object.class);
@@ -92,7 +92,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public void answerHere(Lookup<V> value) {
+  public void answerInline(Lookup<V> value) {
     // This is the caller's thread, so there is nobody to unpark.
     OUTCOME.compareAndSet(this, null, value);
   }
@@ -102,14 +102,14 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     end(new Failed(error));
   }
 
-  private void end(Object how) {
-    if (OUTCOME.compareAndSet(this, null, how)) {
+  private void end(Object result) {
+    if (OUTCOME.compareAndSet(this, null, result)) {
       LockSupport.unpark(thread);
     }
   }
 
   @Override
-  public void loadDone() {
+  public void onLoadDone() {
     loaded = true;
   }
 
@@ -197,19 +197,19 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   @SuppressWarnings("unchecked") // An outcome that is not Failed is a Lookup<V>.
   private Lookup<V> result() {
-    Object how = outcome;
-    if (how == null) {
+    Object result = outcome;
+    if (result == null) {
       throw new IllegalStateException("ended without an answer");
     }
-    if (!(how instanceof Failed failed)) {
-      return (Lookup<V>) how;
+    if (!(result instanceof Failed failed)) {
+      return (Lookup<V>) result;
     }
-    if (failed.why instanceof Error e) {
+    if (failed.cause instanceof Error e) {
       throw e;
     }
-    if (failed.why instanceof RuntimeException e) {
+    if (failed.cause instanceof RuntimeException e) {
       throw e;
     }
-    throw new IllegalStateException(failed.why);
+    throw new IllegalStateException(failed.cause);
   }
 }

@@ -51,11 +51,11 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     boolean execute(Call.Step step);
   }
 
-  private static final class Part<K, V> {
+  private static final class KeyLoad<K, V> {
     final LoadRun<K, V> run;
     final CompletableFuture<@Nullable V> result = new CompletableFuture<>();
 
-    Part(LoadRun<K, V> run) {
+    KeyLoad(LoadRun<K, V> run) {
       this.run = run;
     }
 
@@ -77,27 +77,28 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private final KeySpace space;
   private final CallerContext caller;
   private final boolean reentrant;
-  private final int limit;
+  private final int maxBatchSize;
   private final Duration maxLoadTime;
   private final Context context;
-  private final Runnable onDecided;
+  private final Runnable onKeysCollected;
   private final Runnable onIdle;
 
   private final ShortLock lock = new ShortLock();
   // Guarded by the lock.
   private final Set<StoreKey> expected = new HashSet<>();
-  private List<Part<K, V>> ready = new ArrayList<>();
-  private boolean held;
-  private boolean idleTold;
+  private List<KeyLoad<K, V>> ready = new ArrayList<>();
+  private boolean paused;
+  private boolean idleReported;
   private long runs;
   private boolean running;
-  private boolean left;
+  private boolean callerLeft;
 
   /**
    * Creates an empty bulk load.
    *
    * @param caller the context to restore around the bulk loader
-   * @param onDecided runs when no key is expected any longer, before the ready keys are loaded
+   * @param onKeysCollected runs when no key is expected any longer, before the ready keys are
+   *     loaded
    * @param onIdle runs when no key is expected, ready or loading, which may have changed by then
    */
   public BulkLoad(
@@ -105,7 +106,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       BulkLoader<K, V> loader,
       CallerContext caller,
       Context context,
-      Runnable onDecided,
+      Runnable onKeysCollected,
       Runnable onIdle) {
     this.cache = cache;
     this.env = cache.engine().env();
@@ -113,14 +114,14 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     this.caller = caller;
     this.reentrant = loader.equals(cache.config().bulkLoader());
     this.loader = loader;
-    this.limit = cache.config().maxBulkSize();
+    this.maxBatchSize = cache.config().maxBulkSize();
     this.maxLoadTime = cache.config().maxLoadTime();
     this.context = context;
-    this.onDecided = onDecided;
+    this.onKeysCollected = onKeysCollected;
     this.onIdle = onIdle;
   }
 
-  public boolean runsElsewhere() {
+  public boolean isNonBlocking() {
     return loader instanceof AsyncBulkLoader;
   }
 
@@ -133,32 +134,32 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     lock.lock();
     try {
       calls.forEach(call -> expected.add(call.storeKey));
-      idleTold = false;
+      idleReported = false;
     } finally {
       lock.unlock();
     }
   }
 
-  public void hold() {
+  public void pause() {
     lock.lock();
     try {
-      held = true;
+      paused = true;
     } finally {
       lock.unlock();
     }
   }
 
-  public void free() {
+  public void resume() {
     lock.lock();
     try {
-      held = false;
+      paused = false;
     } finally {
       lock.unlock();
     }
-    goOn();
+    startNextBatch();
   }
 
-  public void decided(StoreKey key) {
+  public void stopWaitingFor(StoreKey key) {
     boolean all;
     lock.lock();
     try {
@@ -167,25 +168,25 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       lock.unlock();
     }
     if (all) {
-      onDecided.run();
-      goOn();
+      onKeysCollected.run();
+      startNextBatch();
     }
   }
 
   /** Adds a key to the next batch. */
   @Override
-  public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> one) {
+  public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> loadContext) {
     // LoadRun is the engine's only LoadContext.
-    LoadRun<K, V> run = (LoadRun<K, V>) one;
-    Part<K, V> part = new Part<>(run);
+    LoadRun<K, V> run = (LoadRun<K, V>) loadContext;
+    KeyLoad<K, V> part = new KeyLoad<>(run);
     boolean late;
     boolean all = false;
     lock.lock();
     try {
-      late = left;
+      late = callerLeft;
       if (!late) {
         ready.add(part);
-        idleTold = false;
+        idleReported = false;
         all = expected.remove(run.storeKey()) && expected.isEmpty();
       }
     } finally {
@@ -195,19 +196,19 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       run.giveUp();
     } else {
       if (all) {
-        onDecided.run();
+        onKeysCollected.run();
       }
-      goOn();
+      startNextBatch();
     }
     return part.result;
   }
 
   /** Stops loading. Keys whose batch has not started pass to other callers. */
   public void leave() {
-    List<Part<K, V>> given;
+    List<KeyLoad<K, V>> given;
     lock.lock();
     try {
-      left = true;
+      callerLeft = true;
       given = ready;
       ready = new ArrayList<>();
     } finally {
@@ -216,24 +217,24 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     giveUp(given);
   }
 
-  private void giveUp(List<Part<K, V>> parts) {
+  private void giveUp(List<KeyLoad<K, V>> parts) {
     parts.forEach(part -> part.run.giveUp());
   }
 
-  private void goOn() {
-    List<Part<K, V>> next = List.of();
+  private void startNextBatch() {
+    List<KeyLoad<K, V>> next = List.of();
     long number = 0;
     lock.lock();
     try {
-      if (left || running || held || !expected.isEmpty() || idleTold) {
+      if (callerLeft || running || paused || !expected.isEmpty() || idleReported) {
         return;
       }
       if (ready.isEmpty()) {
-        idleTold = true;
+        idleReported = true;
       } else {
         running = true;
         number = ++runs;
-        List<Part<K, V>> first = ready.subList(0, Math.min(limit, ready.size()));
+        List<KeyLoad<K, V>> first = ready.subList(0, Math.min(maxBatchSize, ready.size()));
         next = new ArrayList<>(first);
         first.clear();
       }
@@ -247,7 +248,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  private void awaitPermit(List<Part<K, V>> parts, long number) {
+  private void awaitPermit(List<KeyLoad<K, V>> parts, long number) {
     BatchPermit<K, V> batch =
         cache.limiter() == null
             ? null
@@ -264,7 +265,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  private void handOver(List<Part<K, V>> parts, long number, List<Permit> permits) {
+  private void handOver(List<KeyLoad<K, V>> parts, long number, List<Permit> permits) {
     Call.Step step =
         new Call.Step() {
           @Override
@@ -276,7 +277,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
           public void dropped() {
             permits.forEach(Permit::release);
             giveUp(parts);
-            ended(number);
+            onBatchEnded(number);
           }
         };
     if (parts.isEmpty() || !context.execute(step)) {
@@ -284,22 +285,22 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  private void load(List<Part<K, V>> parts, long number, List<Permit> permits) {
-    if (runsElsewhere()) {
+  private void load(List<KeyLoad<K, V>> parts, long number, List<Permit> permits) {
+    if (isNonBlocking()) {
       permits.forEach(
-          permit -> permit.expireIfForgotten(cache.config().maxLoadTime(), cache.events()));
+          permit -> permit.scheduleExpiry(cache.config().maxLoadTime(), cache.events()));
     }
-    Environment.Timer overdue = limitRun(number);
-    Map<K, Part<K, V>> byKey = new LinkedHashMap<>();
-    for (Part<K, V> part : parts) {
-      Part<K, V> equal = byKey.putIfAbsent(part.run.key(), part);
+    Environment.Timer overdue = scheduleBatchTimeout(number);
+    Map<K, KeyLoad<K, V>> byKey = new LinkedHashMap<>();
+    for (KeyLoad<K, V> part : parts) {
+      KeyLoad<K, V> equal = byKey.putIfAbsent(part.run.key(), part);
       if (equal != null) {
         // The key format has mapped equal keys to different store keys.
         var unused = equal.result.whenComplete(part::end);
       }
     }
     Set<K> keys = Collections.unmodifiableSet(new LinkedHashSet<>(byKey.keySet()));
-    BulkContext<K, V> all = new Parts<>(byKey);
+    BulkContext<K, V> all = new BatchContext<>(byKey);
     Runnable loading =
         () -> {
           try {
@@ -311,15 +312,15 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
                     "the asynchronous bulk loader returned null instead of a stage");
               }
               stage.whenComplete(
-                  (values, error) -> loaded(byKey, values, error, overdue, number, permits));
+                  (values, error) -> completeBatch(byKey, values, error, overdue, number, permits));
             } else {
-              loaded(byKey, loader.load(keys, all), null, overdue, number, permits);
+              completeBatch(byKey, loader.load(keys, all), null, overdue, number, permits);
             }
           } catch (Error e) {
-            loaded(byKey, null, e, overdue, number, permits);
+            completeBatch(byKey, null, e, overdue, number, permits);
             throw e;
           } catch (Throwable e) {
-            loaded(byKey, null, e, overdue, number, permits);
+            completeBatch(byKey, null, e, overdue, number, permits);
           }
         };
     List<StoreKey> storeKeys = parts.stream().map(part -> part.run.storeKey()).toList();
@@ -327,21 +328,21 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
         parts.stream().map(part -> part.run.scope()).reduce(permits, Permit::union);
     caller.run(
         () -> LoadStack.run(space, storeKeys, reentrant, scope, loading),
-        error -> loaded(byKey, null, error, overdue, number, permits));
+        error -> completeBatch(byKey, null, error, overdue, number, permits));
   }
 
   /** Lets the next batch start after {@code maxLoadTime}. Returns null if the engine is closed. */
-  private Environment.@Nullable Timer limitRun(long number) {
+  private Environment.@Nullable Timer scheduleBatchTimeout(long number) {
     try {
-      return env.schedule(() -> ended(number), maxLoadTime.toNanos());
+      return env.schedule(() -> onBatchEnded(number), maxLoadTime.toNanos());
     } catch (RejectedExecutionException e) {
       return null;
     }
   }
 
   /** Completes each key's load, which encodes its value on the current thread. */
-  private void loaded(
-      Map<K, Part<K, V>> byKey,
+  private void completeBatch(
+      Map<K, KeyLoad<K, V>> byKey,
       @Nullable Map<? extends K, ? extends @Nullable V> values,
       @Nullable Throwable error,
       Environment.@Nullable Timer overdue,
@@ -372,10 +373,10 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     if (overdue != null) {
       overdue.cancel();
     }
-    ended(number);
+    onBatchEnded(number);
   }
 
-  private void ended(long number) {
+  private void onBatchEnded(long number) {
     boolean mine;
     lock.lock();
     try {
@@ -387,13 +388,13 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       lock.unlock();
     }
     if (mine) {
-      goOn();
+      startNextBatch();
     }
   }
 
-  private record Parts<K, V>(Map<K, Part<K, V>> byKey) implements BulkContext<K, V> {
-    private Part<K, V> part(K key) {
-      Part<K, V> part = byKey.get(key);
+  private record BatchContext<K, V>(Map<K, KeyLoad<K, V>> byKey) implements BulkContext<K, V> {
+    private KeyLoad<K, V> part(K key) {
+      KeyLoad<K, V> part = byKey.get(key);
       if (part == null) {
         throw new IllegalArgumentException(
             "this load was not asked for the key " + key + ": use the keys that it was given");

@@ -59,12 +59,12 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   // The history and the timers are created on demand, because a hit needs neither.
   private @Nullable WaitHistory history;
-  private Callers.@Nullable Clocks clocks;
+  private Callers.@Nullable Timers timers;
   private @Nullable Runnable keyWait;
   private List<Runnable> otherWaits = List.of();
 
   /** Links the calls that share a read. Written by {@code ReadCoalescer}. */
-  public @Nullable Call<K, V> collected;
+  public @Nullable Call<K, V> nextInBatch;
 
   /** The near cache's stamp from before the first read. Written by {@code ReadPath}. */
   public long nearStamp;
@@ -117,7 +117,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /** Returns whether an annotated method or a cache-aside made the call, not a plain cache. */
-  boolean isDescribed() {
+  boolean hasClaimant() {
     return loader instanceof Claimant.Source;
   }
 
@@ -165,11 +165,11 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return history;
   }
 
-  Callers.Clocks clocks() {
-    if (clocks == null) {
-      clocks = new Callers.Clocks();
+  Callers.Timers timers() {
+    if (timers == null) {
+      timers = new Callers.Timers();
     }
-    return clocks;
+    return timers;
   }
 
   /** A piece of work in the caller's context. */
@@ -192,7 +192,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public abstract void answer(Lookup<V> result);
 
   /** As {@link #answer}, for a step that runs in the caller's context already. */
-  public void answerHere(Lookup<V> result) {
+  public void answerInline(Lookup<V> result) {
     answer(result);
   }
 
@@ -200,21 +200,21 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public abstract void fail(Throwable failure);
 
   /** Called when this caller's own loader has returned, and only storing the value remains. */
-  public abstract void loadDone();
+  public abstract void onLoadDone();
 
   /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */
-  public void waits() {}
+  public void onWaitStarted() {}
 
   /** Called when the call ends without the lease. The reply is null if the store gave none. */
-  void notGranted(@Nullable AcquireReply reply) {}
+  void onNotGranted(@Nullable AcquireReply reply) {}
 
   /** Fails the call with another load's original exception. Returns false if unsupported. */
-  boolean takesFailure(Claim.Failure failure) {
+  boolean tryPassFailure(Claim.Failure failure) {
     return false;
   }
 
   /** Asks the caller to start a load of its own. Returns false if the engine must start it. */
-  boolean returnsAlone() {
+  boolean tryLoadAlone() {
     return false;
   }
 

@@ -29,10 +29,10 @@ final class Callers<K, V> {
   private static final long NOT_WAITING = Long.MIN_VALUE;
 
   /** The timers of one caller. Its call carries them from flight to flight. */
-  static final class Clocks {
+  static final class Timers {
     private long waitingSinceNanos = NOT_WAITING;
     private WaitTimer.@Nullable Wait maxWait;
-    private @Nullable Consumer<WaitEnd> waitEnds;
+    private @Nullable Consumer<WaitEnd> onWaitEnd;
     private Environment.@Nullable Timer loadTimer;
     private long queuedNanos;
   }
@@ -40,7 +40,7 @@ final class Callers<K, V> {
   private final EngineContext engine;
   private final String cache;
   private final @Nullable LoadLimiter limiter;
-  private final Consumer<Runnable> turn;
+  private final Consumer<Runnable> serial;
   private final Consumer<Call<K, V>> onMaxWait;
   private final WaitTimer timer;
   private final WaitCounter waits;
@@ -50,14 +50,14 @@ final class Callers<K, V> {
   Callers(
       CacheParts<K, V> parts,
       WaitCounter waits,
-      Consumer<Runnable> turn,
+      Consumer<Runnable> serial,
       Consumer<Call<K, V>> onMaxWait) {
     this.waits = waits;
     this.engine = parts.engine();
     this.cache = parts.config().name();
     this.limiter = parts.limiter();
-    this.turn = turn;
-    this.timer = new WaitTimer(engine.env(), turn);
+    this.serial = serial;
+    this.timer = new WaitTimer(engine.env(), serial);
     this.onMaxWait = onMaxWait;
   }
 
@@ -145,50 +145,50 @@ final class Callers<K, V> {
 
   /** Starts a caller's wait, unless it is waiting. {@code maxWait} counts from the call's start. */
   void startWait(Call<K, V> call) {
-    Clocks clocks = call.clocks();
-    if (clocks.waitingSinceNanos != NOT_WAITING) {
+    Timers timers = call.timers();
+    if (timers.waitingSinceNanos != NOT_WAITING) {
       return;
     }
     call.waited = true;
-    call.onLeft = () -> turn.accept(() -> endWaitIfHere(call));
-    call.waits();
+    call.onLeft = () -> serial.accept(() -> endWaitIfPresent(call));
+    call.onWaitStarted();
     call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();
-    clocks.waitingSinceNanos = now;
+    timers.waitingSinceNanos = now;
     waits.onStart();
     WaitObserver observer =
         call.loader instanceof WaitObserver own ? own : call.claimant().observer();
     if (observer != null) {
-      engine.events().guard(observer, () -> clocks.waitEnds = observer.waitBegins());
+      engine.events().guard(observer, () -> timers.onWaitEnd = observer.waitBegins());
     }
     long left =
         call.isFromBatch()
             ? 0
             : call.options.maxWait().toNanos()
-                - (now - call.firstStartNanos() - clocks.queuedNanos);
+                - (now - call.firstStartNanos() - timers.queuedNanos);
     // Use the timer even if no time is left, so that no caller is removed during an iteration.
-    clocks.maxWait = timer.start(() -> expire(call), left);
+    timers.maxWait = timer.start(() -> expire(call), left);
   }
 
   /** Returns the time spent waiting for a loader thread does not count towards {@code maxWait}. */
   void onAdmitted() {
-    all().forEach(call -> call.clocks().queuedNanos = engine.env().nanoTime() - call.startNanos);
+    all().forEach(call -> call.timers().queuedNanos = engine.env().nanoTime() - call.startNanos);
   }
 
-  boolean someHasWaitedHalf() {
+  boolean anyHasUsedHalfOfMaxWait() {
     long now = engine.env().nanoTime();
     return all().stream()
         .anyMatch(call -> now - call.startNanos >= call.options.maxWait().toNanos() / 2);
   }
 
-  private void endWaitIfHere(Call<K, V> call) {
+  private void endWaitIfPresent(Call<K, V> call) {
     if (covered.contains(call) || late.contains(call)) {
       endWait(call, WaitEnd.CANCELLED);
     }
   }
 
   private void expire(Call<K, V> call) {
-    if (call.clocks().waitingSinceNanos != NOT_WAITING && remove(call)) {
+    if (call.timers().waitingSinceNanos != NOT_WAITING && remove(call)) {
       endWait(call, WaitEnd.TIMED_OUT);
       onMaxWait.accept(call);
     }
@@ -203,36 +203,36 @@ final class Callers<K, V> {
             onTimeout.accept(call);
           }
         };
-    call.clocks().loadTimer = engine.env().schedule(() -> turn.accept(expire), nanos);
+    call.timers().loadTimer = engine.env().schedule(() -> serial.accept(expire), nanos);
   }
 
   private static void cancelLoadTimer(Call<?, ?> call) {
-    Clocks clocks = call.clocks();
-    if (clocks.loadTimer != null) {
-      clocks.loadTimer.cancel();
-      clocks.loadTimer = null;
+    Timers timers = call.timers();
+    if (timers.loadTimer != null) {
+      timers.loadTimer.cancel();
+      timers.loadTimer = null;
     }
   }
 
   /** Cancels a caller's timers, and reports the end of its wait. */
   void endWait(Call<K, V> call, WaitEnd end) {
-    Clocks clocks = call.clocks();
+    Timers timers = call.timers();
     call.unblock();
     cancelLoadTimer(call);
-    if (clocks.maxWait != null) {
-      clocks.maxWait.cancel();
-      clocks.maxWait = null;
+    if (timers.maxWait != null) {
+      timers.maxWait.cancel();
+      timers.maxWait = null;
     }
-    if (clocks.waitingSinceNanos == NOT_WAITING) {
+    if (timers.waitingSinceNanos == NOT_WAITING) {
       return;
     }
-    long nanos = engine.env().nanoTime() - clocks.waitingSinceNanos;
-    clocks.waitingSinceNanos = NOT_WAITING;
+    long nanos = engine.env().nanoTime() - timers.waitingSinceNanos;
+    timers.waitingSinceNanos = NOT_WAITING;
     waits.onEnd();
-    Consumer<WaitEnd> told = clocks.waitEnds;
-    if (told != null) {
-      clocks.waitEnds = null;
-      engine.events().guard(told, () -> told.accept(end));
+    Consumer<WaitEnd> listener = timers.onWaitEnd;
+    if (listener != null) {
+      timers.onWaitEnd = null;
+      engine.events().guard(listener, () -> listener.accept(end));
     }
     if (engine.events().on()) {
       Duration waited = Duration.ofNanos(nanos);

@@ -76,15 +76,15 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   @Override
-  boolean takesFailure(Failure failure) {
+  boolean tryPassFailure(Failure failure) {
     answer().complete(failure);
     return true;
   }
 
   /** Lets each caller send its own next claim, so that many waiters send theirs concurrently. */
   @Override
-  boolean returnsAlone() {
-    notGranted(null);
+  boolean tryLoadAlone() {
+    onNotGranted(null);
     return true;
   }
 
@@ -104,16 +104,16 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   @Override
-  public void waits() {
+  public void onWaitStarted() {
     if (isRefreshing()) {
-      notGranted(null);
+      onNotGranted(null);
     } else {
       waiting.complete(true);
     }
   }
 
   @Override
-  void notGranted(@Nullable AcquireReply reply) {
+  void onNotGranted(@Nullable AcquireReply reply) {
     answer().complete(new Unstored(reply));
   }
 
@@ -132,7 +132,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   @Override
-  public void loadDone() {}
+  public void onLoadDone() {}
 
   @Override
   public boolean isGone() {

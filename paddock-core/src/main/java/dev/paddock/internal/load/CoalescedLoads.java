@@ -46,7 +46,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
     boolean closed;
 
     Batch() {
-      load.hold();
+      load.pause();
     }
   }
 
@@ -71,7 +71,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
     // LoadRun is the engine's only LoadContext.
     StoreKey storeKey = ((LoadRun<K, V>) context).storeKey();
     Batch before = null;
-    Batch mine;
+    Batch batch;
     CompletionStage<? extends @Nullable V> value;
     boolean first;
     boolean full;
@@ -83,12 +83,12 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
         current = null;
       }
       first = current == null;
-      mine = current == null ? new Batch() : current;
-      mine.keys.add(storeKey);
+      batch = current == null ? new Batch() : current;
+      batch.keys.add(storeKey);
       // The batch is paused, so no user code runs under the lock.
-      value = mine.load.loadAsync(key, context);
-      full = mine.keys.size() >= config.maxBulkSize();
-      open = full ? null : mine;
+      value = batch.load.loadAsync(key, context);
+      full = batch.keys.size() >= config.maxBulkSize();
+      open = full ? null : batch;
     } finally {
       lock.unlock();
     }
@@ -96,14 +96,14 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       close(before);
     }
     if (full) {
-      close(mine);
+      close(batch);
     } else if (first) {
-      begin(mine);
+      startWindow(batch);
     }
     return value;
   }
 
-  private void begin(Batch batch) {
+  private void startWindow(Batch batch) {
     Environment.Timer timer;
     try {
       timer = engine.env().schedule(() -> close(batch), config.bulkWindow().toNanos());
@@ -146,7 +146,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       // Closing has already failed the batch's callers.
       batch.load.leave();
     } else {
-      batch.load.free();
+      batch.load.resume();
     }
   }
 

@@ -32,7 +32,7 @@ final class FillLease {
   private enum State {
     HELD,
     /** Reported as lost by the local clock. Renewal continues. */
-    LAPSED,
+    EXPIRED,
     /** The store has confirmed the loss. */
     LOST,
     /** Given up here: filled, released or abandoned. Terminal. */
@@ -118,7 +118,7 @@ final class FillLease {
     }
   }
 
-  private long thirdNanos() {
+  private long renewalIntervalNanos() {
     return leaseMillis * 1_000_000L / 3;
   }
 
@@ -127,7 +127,7 @@ final class FillLease {
   }
 
   private void onLossTimer() {
-    List<Runnable> told = List.of();
+    List<Runnable> toNotify = List.of();
     lock.lock();
     try {
       if (state != State.HELD) {
@@ -137,13 +137,13 @@ final class FillLease {
         armLossTimer();
         return;
       }
-      state = State.LAPSED;
+      state = State.EXPIRED;
       ranOut = true;
-      told = takeCallbacks();
+      toNotify = takeCallbacks();
     } finally {
       lock.unlock();
     }
-    tell(told, null);
+    reportLoss(toNotify, null);
   }
 
   private void renew() {
@@ -166,7 +166,7 @@ final class FillLease {
   }
 
   private void onRenewed(long sentNanos, @Nullable ExtendOutcome outcome) {
-    List<Runnable> told = List.of();
+    List<Runnable> toNotify = List.of();
     boolean renewed = false;
     lock.lock();
     try {
@@ -180,9 +180,9 @@ final class FillLease {
         if (!wasHeld) {
           return;
         }
-        told = takeCallbacks();
+        toNotify = takeCallbacks();
       } else {
-        long next = thirdNanos();
+        long next = renewalIntervalNanos();
         if (outcome == ExtendOutcome.EXTENDED) {
           renewed = true;
           renewals++;
@@ -205,7 +205,7 @@ final class FillLease {
         events.emit(new CacheEvent.LeaseRenewed(cache, key.toString()));
       }
     } else if (outcome != null) {
-      tell(told, outcome);
+      reportLoss(toNotify, outcome);
     }
   }
 
@@ -215,7 +215,7 @@ final class FillLease {
     return all;
   }
 
-  private void tell(List<Runnable> callbacks, @Nullable ExtendOutcome outcome) {
+  private void reportLoss(List<Runnable> callbacks, @Nullable ExtendOutcome outcome) {
     if (events.on()) {
       events.emit(new CacheEvent.LeaseLost(cache, key.toString(), outcome));
     }
@@ -234,7 +234,7 @@ final class FillLease {
   boolean isLost() {
     lock.lock();
     try {
-      return state == State.LAPSED || state == State.LOST || validUntilNanos - env.nanoTime() <= 0;
+      return state == State.EXPIRED || state == State.LOST || validUntilNanos - env.nanoTime() <= 0;
     } finally {
       lock.unlock();
     }
@@ -281,12 +281,12 @@ final class FillLease {
 
   /** Stops the timers, without releasing the lease in the store. Idempotent. */
   void end() {
-    boolean told;
+    boolean toNotify;
     long now;
     long margin;
     lock.lock();
     try {
-      told = started && state != State.ENDED;
+      toNotify = started && state != State.ENDED;
       now = env.nanoTime();
       margin = validUntilNanos - now;
       if (state == State.LOST) {
@@ -299,7 +299,7 @@ final class FillLease {
     } finally {
       lock.unlock();
     }
-    if (told && events.on()) {
+    if (toNotify && events.on()) {
       events.emit(
           new CacheEvent.LeaseEnded(
               cache,

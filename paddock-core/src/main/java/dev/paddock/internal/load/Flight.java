@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * fallbacks never run there, but in a caller's context.
  *
  * <p>There is no class per state, because states share data: a subscription lasts through many
- * polls, and a load outlives its timeout. {@link Answers} and {@link LoadAttempt.Basis} keep the
- * first and last stages independent of each other.
+ * polls, and a load outlives its timeout. {@link Answers} and {@link LoadAttempt.StartState} keep
+ * the first and last stages independent of each other.
  */
 public final class Flight<K, V> {
   final long id;
@@ -52,7 +52,9 @@ public final class Flight<K, V> {
   private final Acquisition<K, V> acquisition;
   private final LoadSupervisor<K, V> supervisor;
 
-  /** Ends the wait for admission, the {@code QUIET} state, or the pause after {@link #giveWay}. */
+  /**
+   * Ends the wait for admission, the {@code QUIET} state, or the pause after {@link #yieldLease}.
+   */
   private final RestartableTimer timer;
 
   private volatile FlightState state = FlightState.NEW;
@@ -93,7 +95,9 @@ public final class Flight<K, V> {
 
   /** Starts the flight as soon as {@code limit}, if any, has a permit for it. */
   void begin(
-      List<Call<K, V>> first, @Nullable Background<K, V> refresh, LoadGate.@Nullable Room limit) {
+      List<Call<K, V>> first,
+      @Nullable Background<K, V> refresh,
+      LoadGate.@Nullable Partition limit) {
     serial.execute(
         () -> {
           boolean joined = !callers.isEmpty();
@@ -203,17 +207,17 @@ public final class Flight<K, V> {
 
   // ---------------------------------------------------------------- admission
 
-  private void awaitAdmission(LoadGate.Room limit) {
+  private void awaitAdmission(LoadGate.Partition limit) {
     // Through the executor, so that a queue of flights that end immediately does not recurse.
     admission = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
     if (admission == null) {
       onNotAdmitted();
-    } else if (admission.isIn()) {
+    } else if (admission.isAdmitted()) {
       acquire();
     } else {
       timer.start(
           cache.config().maxLoadTime().toNanos(), () -> serial.execute(this::onNotAdmitted));
-      callers.all().stream().filter(table.fallbacks::hasSubstitute).forEach(callers::startWait);
+      callers.all().stream().filter(table.fallbacks::hasFallback).forEach(callers::startWait);
     }
   }
 
@@ -249,12 +253,12 @@ public final class Flight<K, V> {
         if (admission != null && (background != null || !table.waitsForThread(call))) {
           leaveAdmission();
           onAdmitted();
-        } else if (table.fallbacks.hasSubstitute(call)) {
+        } else if (table.fallbacks.hasFallback(call)) {
           callers.startWait(call);
         }
       }
       case QUEUED, LOADING -> {
-        if (wouldWaitInVain(call)) {
+        if (cannotUseResult(call)) {
           table.remove(key, this);
           table.reads.startOver(List.of(call));
           return;
@@ -282,7 +286,7 @@ public final class Flight<K, V> {
    * Returns whether a new caller could not use the running load's result. Without a lease, the
    * store cannot confirm that the key was not invalidated before the caller arrived.
    */
-  private boolean wouldWaitInVain(Call<K, V> call) {
+  private boolean cannotUseResult(Call<K, V> call) {
     return state == FlightState.LOADING
         && !lease.isPresent()
         && call instanceof ClaimCall
@@ -313,7 +317,7 @@ public final class Flight<K, V> {
   private void onMaxWait(Call<K, V> call) {
     boolean queued = supervisor.isQueued();
     answers.afterMaxWait(call, queued, retryAfter());
-    if (queued && !endsForNobody()) {
+    if (queued && !finishIfUnneeded()) {
       supervisor.leaveBatchOf(call);
     }
     if (state == FlightState.WAITING && callers.isEmpty()) {
@@ -356,7 +360,7 @@ public final class Flight<K, V> {
   /** Asks for the value or the lease, for all callers so far. */
   void acquire() {
     timer.cancel();
-    if (!endsForNobody()) {
+    if (!finishIfUnneeded()) {
       callers.coverAll();
       state = FlightState.ACQUIRING;
       acquisition.attempt();
@@ -401,7 +405,7 @@ public final class Flight<K, V> {
     if (callers.isEmpty() && admission == null && background != null && !background.isBatch()) {
       // A caller took the stale value and left a refresh behind, which needs admission too.
       admission = table.refreshes.enter(() -> {});
-      if (admission == null || !admission.isIn()) {
+      if (admission == null || !admission.isAdmitted()) {
         onLoadRefused();
         return;
       }
@@ -420,7 +424,7 @@ public final class Flight<K, V> {
   }
 
   /** Leaves a queued key to another process, whose loader needs it and has a permit. */
-  void giveWay(long nanos) {
+  void yieldLease(long nanos) {
     if (lease.owned() != null) {
       supervisor.end(false);
       lease.release();
@@ -446,7 +450,7 @@ public final class Flight<K, V> {
   void beginLoad() {
     callers.coverAll();
     state = FlightState.LOADING;
-    supervisor.begin(acquisition.basis());
+    supervisor.begin(acquisition.startState());
   }
 
   void startFilling() {
@@ -464,7 +468,7 @@ public final class Flight<K, V> {
   }
 
   /** Ends the flight and releases its lease if nobody needs the load. Returns whether it did. */
-  boolean endsForNobody() {
+  boolean finishIfUnneeded() {
     callers.prune();
     if (!callers.isEmpty() || background != null) {
       return false;
@@ -481,7 +485,7 @@ public final class Flight<K, V> {
     boolean loading = state.expectsResult();
     List<Call<K, V>> served = state == FlightState.FILLING ? callers.covered() : List.of();
     for (Call<K, V> call : finish()) {
-      if (loading && load != null && load.holds(call)) {
+      if (loading && load != null && load.blocksThreadOf(call)) {
         // Its thread is inside the loader; it gets what the loader returns.
         state = FlightState.ABANDONED;
         callers.addLate(call);

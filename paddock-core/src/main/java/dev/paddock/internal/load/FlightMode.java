@@ -9,7 +9,7 @@ enum FlightMode {
   /** Other callers can join. */
   SHARED,
   /** One caller's load that waits for no other. If the lease is taken, the load borrows it. */
-  BESIDE,
+  BYPASS,
   /**
    * A transaction's load of a key in {@linkplain Doubts doubt}. It takes over the lease, so that
    * its value replaces those of older loads, and leaves that value unconfirmed, so that no waiter
@@ -24,8 +24,8 @@ enum FlightMode {
   REFRESH;
 
   /** Returns whether the caller loads even while another load holds the lease. */
-  boolean loadsBeside() {
-    return this == BESIDE || this == OWN;
+  boolean skipsWaiting() {
+    return this == BYPASS || this == OWN;
   }
 
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */

@@ -43,13 +43,13 @@ public final class FlightTable<K, V> {
   final LeaseSizing leases;
   final FillWriter writer;
   final Receipts receipts;
-  final LoadGate.Room bulkhead;
+  final LoadGate.Partition bulkhead;
 
   private final LoadGate refreshGate = new LoadGate(MAX_REFRESHES, MAX_QUEUED_REFRESHES);
-  final LoadGate.Room refreshes = refreshGate.room(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
-  private final LoadGate.Room loaderThreads =
+  final LoadGate.Partition refreshes = refreshGate.partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
+  private final LoadGate.Partition loaderThreads =
       new LoadGate(MAX_LOADER_THREADS, LoadGate.NO_LIMIT)
-          .room(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
+          .partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
   private final Map<StoreKey, Flight<K, V>> joinable = new ConcurrentHashMap<>();
 
   /** The flights that only {@link NextAttempt#isInProcess in-process} calls join. */
@@ -72,7 +72,8 @@ public final class FlightTable<K, V> {
     this.writer = new FillWriter(cache, leases);
     this.doubts = new Doubts(cache);
     this.receipts = new Receipts(cache, doubts);
-    this.bulkhead = gate.room(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
+    this.bulkhead =
+        gate.partition(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
     this.fallbacks =
         new Fallbacks<>(cache, reads, new WaitExceptions(cache, bulkhead.hasProcessLimit()));
   }
@@ -116,11 +117,11 @@ public final class FlightTable<K, V> {
   public void enter(List<Call<K, V>> calls, boolean missing) {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
-      boolean bypasses = waiting.arrives(call);
+      boolean bypasses = waiting.recordArrival(call);
       if (doubts.needsOwnLoad(call)) {
         loadAlone(call, FlightMode.OWN);
       } else if (bypasses) {
-        loadAlone(call, FlightMode.BESIDE);
+        loadAlone(call, FlightMode.BYPASS);
       } else {
         sharing.add(call);
       }
@@ -199,10 +200,10 @@ public final class FlightTable<K, V> {
   }
 
   /** Lets a call that has waited in vain run its own load, which is stored like any other. */
-  void loadBeside(Call<K, V> call) {
-    if (!call.returnsAlone()) {
+  void loadWithoutWaiting(Call<K, V> call) {
+    if (!call.tryLoadAlone()) {
       call.next.forceIfRefresh();
-      loadAlone(call, FlightMode.BESIDE);
+      loadAlone(call, FlightMode.BYPASS);
     }
   }
 
@@ -232,7 +233,7 @@ public final class FlightTable<K, V> {
           flights.add(flight);
           return flights;
         });
-    LoadGate.Room limit = null;
+    LoadGate.Partition limit = null;
     if (background != null) {
       limit = background.isBatch() ? null : refreshes;
     } else if (!bulkhead.isLimited() && calls.stream().allMatch(this::waitsForThread)) {
@@ -321,7 +322,7 @@ public final class FlightTable<K, V> {
             ifNotCopied.run();
           } else {
             call.reportShare(cache.events());
-            call.answerHere(LoadedValue.lookup(copy != null ? copy : loaded.value()));
+            call.answerInline(LoadedValue.lookup(copy != null ? copy : loaded.value()));
           }
         });
   }

@@ -38,7 +38,7 @@ final class Hedging<K, V> {
 
   private record Holder(long epoch, long seq, LoadNote note, long sinceNanos) {}
 
-  private record Former<K, V>(Call<K, V> call, boolean covered) {}
+  private record FormerWaiter<K, V>(Call<K, V> call, boolean covered) {}
 
   /**
    * The delay before waiters learn that a value awaits a commit. Most commits come sooner, which
@@ -53,12 +53,12 @@ final class Hedging<K, V> {
   private final Callers<K, V> callers;
   private final Answers<K, V> answers;
   private final Serial serial;
-  private final List<Former<K, V>> former = new ArrayList<>();
+  private final List<FormerWaiter<K, V>> former = new ArrayList<>();
 
   private @Nullable Holder holder;
 
   /** Whether the store has refused a takeover of the current holder's lease. */
-  private boolean refused;
+  private boolean takeoverRefused;
 
   /** The lease that a transaction takes over without waiting. */
   private @Nullable AcquireReply toOvertake;
@@ -67,9 +67,9 @@ final class Hedging<K, V> {
   private int hedges;
 
   /** Whether the callers have waited for another load, so that the next one replaces it. */
-  private boolean replaces;
+  private boolean replacesLoad;
 
-  private CompletionStage<?> noting = CompletableFuture.completedFuture(true);
+  private CompletionStage<?> noteUpdates = CompletableFuture.completedFuture(true);
 
   private @Nullable LoadAttempt<K, V> load;
   private @Nullable LoadNote note;
@@ -97,7 +97,7 @@ final class Hedging<K, V> {
 
   /** Decides who is asked to load first, if the load replaces another. */
   void chooseLeader() {
-    if (policy.isOn() && (replaces || hedges > 0) && !callers.isEmpty()) {
+    if (policy.isOn() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
       callers.coverAll();
       callers.putFirst(WaitPolicy.successor(callers.covered(), hedges));
     }
@@ -145,14 +145,14 @@ final class Hedging<K, V> {
   }
 
   /** Records that another flight holds the lease, and since when its load has been running. */
-  void heldByAnother(AcquireReply reply) {
+  void onHeldByAnother(AcquireReply reply) {
     if (!policy.isOn()) {
       return;
     }
     long now = engine.env().nanoTime();
     Holder before = holder;
     boolean same = before != null && before.epoch == reply.epoch() && before.seq == reply.seq();
-    refused = same && (refused || bid.epoch != StoredEntry.NO_EPOCH);
+    takeoverRefused = same && (takeoverRefused || bid.epoch != StoredEntry.NO_EPOCH);
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
       LoadNote noted = LoadNote.decode(reply.note());
@@ -167,11 +167,11 @@ final class Hedging<K, V> {
       holder = new Holder(reply.epoch(), reply.seq(), guess, now);
     }
     hedges = hedgesWithoutLease();
-    replaces = true;
+    replacesLoad = true;
     for (Call<K, V> call : callers.all()) {
       call.history()
           .addLoad(reply.epoch(), reply.seq(), LoadNote.decode(reply.note()).hedges() > 0);
-      leavesCommit(call, requireNonNull(holder).note);
+      trySkipCommitWait(call, requireNonNull(holder).note);
     }
   }
 
@@ -181,16 +181,16 @@ final class Hedging<K, V> {
   }
 
   /** Returns whether a caller has waited for so many loads that this flight should load. */
-  boolean hasWaitedInVain() {
+  boolean hasWaitedTooOften() {
     return callers.all().stream()
         .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
   }
 
   /** Records that a new caller waits for the lease holder's load. */
-  void joined(Call<K, V> call) {
+  void onJoined(Call<K, V> call) {
     if (holder != null) {
       call.history().addLoad(holder.epoch, holder.seq, holder.note.hedges() > 0);
-      leavesCommit(call, holder.note);
+      trySkipCommitWait(call, holder.note);
     }
   }
 
@@ -198,30 +198,30 @@ final class Hedging<K, V> {
    * Notifies waiters that the loaded value awaits a commit. The same command extends the lease for
    * the whole wait, because a large transaction would otherwise renew thousands of leases.
    */
-  void committing(@Nullable FillLease lease, long waitNanos) {
+  void onCommitPending(@Nullable FillLease lease, long waitNanos) {
     LoadAttempt<K, V> deferred = load;
     if (deferred == null) {
       return;
     }
-    Runnable tell =
+    Runnable notifyWaiters =
         () -> {
           if (load == deferred) {
             note = new LoadNote(requireNonNull(note).usualMillis(), hedges, Phase.COMMITTING);
             if (lease != null) {
               lease.end();
             }
-            announce(lease, note, waitNanos / 1_000_000L);
-            waiters().forEach(this::watchFor);
+            updateNote(lease, note, waitNanos / 1_000_000L);
+            waiters().forEach(this::scheduleOverdueCheck);
           }
         };
-    engine.schedule(() -> serial.execute(tell), COMMIT_NOTE_NANOS);
+    engine.schedule(() -> serial.execute(notifyWaiters), COMMIT_NOTE_NANOS);
   }
 
   /**
    * Lets a caller run its own method instead of waiting for a commit, if its own transaction has
    * deferred puts that others may wait for. Returns whether the caller has left.
    */
-  private boolean leavesCommit(Call<K, V> call, LoadNote awaited) {
+  private boolean trySkipCommitWait(Call<K, V> call, LoadNote awaited) {
     boolean leaves =
         awaited.phase() == Phase.COMMITTING && call.claimant().holdsPuts() && callers.remove(call);
     if (leaves) {
@@ -244,16 +244,16 @@ final class Hedging<K, V> {
 
   long untilTakeover(Call<K, V> call) {
     Holder other = holder;
-    return other == null || refused || call.isGone()
+    return other == null || takeoverRefused || call.isGone()
         ? WaitPolicy.NEVER
-        : WaitPolicy.patienceNanos(other.note, call.claimant().holdsConnection())
+        : WaitPolicy.hedgeDelayNanos(other.note, call.claimant().holdsConnection())
             - (engine.env().nanoTime() - other.sinceNanos);
   }
 
-  void granted(AcquireReply reply) {
+  void onGranted(AcquireReply reply) {
     holder = null;
     if (toOvertake != null) {
-      policy.warnings.quietLoad(callers.all().get(0));
+      policy.warnings.reportExpectedLoad(callers.all().get(0));
     }
     if (bid.epoch == StoredEntry.NO_EPOCH || reply.epoch() != bid.epoch) {
       hedges = hedgesWithoutLease();
@@ -261,46 +261,46 @@ final class Hedging<K, V> {
     }
     callers.prune();
     chooseLeader();
-    standAside(callers.isEmpty() ? null : callers.all().get(0));
+    moveWaitersAway(callers.isEmpty() ? null : callers.all().get(0));
   }
 
   /** Marks the load as queued for a permit. Nobody hedges it then, as a hedge would queue too. */
-  void queued(@Nullable FillLease lease) {
-    announce(lease, new LoadNote(0, hedges, Phase.QUEUED), 0);
+  void onQueued(@Nullable FillLease lease) {
+    updateNote(lease, new LoadNote(0, hedges, Phase.QUEUED), 0);
   }
 
-  void started(LoadAttempt<K, V> started, @Nullable FillLease lease) {
+  void onStarted(LoadAttempt<K, V> started, @Nullable FillLease lease) {
     if (!policy.isOn()) {
       return;
     }
-    Call<K, V> sponsor = requireNonNull(started.sponsor);
+    Call<K, V> loadingCall = requireNonNull(started.loadingCall);
     if (hedges > 0 && load != started) {
-      policy.warnings.hedged(sponsor);
+      policy.warnings.reportHedge(loadingCall);
     }
     load = started;
     held = lease;
-    note = policy.note(sponsor, hedges);
+    note = policy.note(loadingCall, hedges);
     runningSinceNanos = engine.env().nanoTime();
-    announce(lease, note, 0);
-    waiters().forEach(this::watchFor);
+    updateNote(lease, note, 0);
+    waiters().forEach(this::scheduleOverdueCheck);
   }
 
   /** Updates the {@link LoadNote} in the store if its phase or hedge count has changed. */
-  private void announce(@Nullable FillLease lease, LoadNote actual, long minMillis) {
+  private void updateNote(@Nullable FillLease lease, LoadNote actual, long minMillis) {
     LoadNote stored = LoadNote.decode(bid.note);
     if (lease != null
         && bid.note != 0
         && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
       bid = new Bid(actual.encode(), StoredEntry.NO_EPOCH, 0);
-      noting =
-          noting.thenCompose(
+      noteUpdates =
+          noteUpdates.thenCompose(
               sent -> table.writer.note(flight.key(), lease, actual.encode(), minMillis));
     }
   }
 
   /** Schedules a check for the time at which this waiter considers the load overdue. */
-  void watchFor(Call<K, V> waiter) {
-    if (load == null || leavesCommit(waiter, requireNonNull(note))) {
+  void scheduleOverdueCheck(Call<K, V> waiter) {
+    if (load == null || trySkipCommitWait(waiter, requireNonNull(note))) {
       return;
     }
     long nanos = untilOverdue(waiter);
@@ -320,23 +320,23 @@ final class Hedging<K, V> {
         held != null ? policy.expectsConnections() : waiter.claimant().holdsConnection();
     long patience =
         mayBeNested(waiter)
-            ? WaitPolicy.nestedPatienceNanos(running, nestedLoads)
-            : WaitPolicy.patienceNanos(running, early);
+            ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoads)
+            : WaitPolicy.hedgeDelayNanos(running, early);
     return patience - (engine.env().nanoTime() - runningSinceNanos);
   }
 
   private boolean mayBeNested(Call<K, V> waiter) {
-    return WaitPolicy.mayBeNested(waiter.claimant(), sponsor().claimant());
+    return WaitPolicy.mayBeNested(waiter.claimant(), loadingCall().claimant());
   }
 
-  private Call<K, V> sponsor() {
-    return requireNonNull(requireNonNull(load).sponsor);
+  private Call<K, V> loadingCall() {
+    return requireNonNull(requireNonNull(load).loadingCall);
   }
 
   private List<Call<K, V>> waiters() {
-    Call<K, V> sponsor = sponsor();
+    Call<K, V> loadingCall = loadingCall();
     List<Call<K, V>> waiters = callers.all();
-    waiters.removeIf(call -> call == sponsor || call.isGone());
+    waiters.removeIf(call -> call == loadingCall || call.isGone());
     return waiters;
   }
 
@@ -352,7 +352,7 @@ final class Hedging<K, V> {
       nestedLoads++;
       overdue = true;
       nested.forEach(this::dismiss);
-      policy.warnings.hedged(nested.get(0));
+      policy.warnings.reportHedge(nested.get(0));
       table.loadTogether(nested);
     }
     if (due.size() > nested.size()) {
@@ -360,14 +360,14 @@ final class Hedging<K, V> {
       if (held == null) {
         waiters().forEach(call -> call.history().setHedgesWithoutLease(hedges + 1));
       }
-      standAside(sponsor());
+      moveWaitersAway(loadingCall());
     } else {
-      waiters().forEach(this::watchFor);
+      waiters().forEach(this::scheduleOverdueCheck);
     }
   }
 
   /** Sends the waiters and all future callers to another flight. Only the loading caller stays. */
-  void standAside(@Nullable Call<K, V> loading) {
+  void moveWaitersAway(@Nullable Call<K, V> loading) {
     table.remove(flight.key(), flight);
     List<Call<K, V>> others = callers.all();
     others.removeIf(call -> call == loading || call.isGone());
@@ -379,21 +379,21 @@ final class Hedging<K, V> {
   }
 
   private void dismiss(Call<K, V> call) {
-    former.add(new Former<>(call, callers.isCovered(call)));
+    former.add(new FormerWaiter<>(call, callers.isCovered(call)));
     callers.remove(call);
     callers.endWait(call, WaitEnd.ANSWERED);
   }
 
   /** Returns whether anybody but the caller that runs the load would get its result. */
-  boolean isAwaited(Call<K, V> sponsor) {
-    return callers.all().stream().anyMatch(call -> call != sponsor && !call.isGone())
+  boolean isAwaited(Call<K, V> loadingCall) {
+    return callers.all().stream().anyMatch(call -> call != loadingCall && !call.isGone())
         || former.stream().anyMatch(each -> !each.call.isGone());
   }
 
   /** Returns the former waiters that run no load of their own. Late ones must pass the test. */
   List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
-    for (Former<K, V> each : former) {
+    for (FormerWaiter<K, V> each : former) {
       if (!each.call.loads && (each.covered || late.test(each.call))) {
         waiters.add(each.call);
       }
@@ -402,15 +402,15 @@ final class Hedging<K, V> {
   }
 
   /** Records a successful load's duration. The outcome is null if no fill was sent or answered. */
-  void loaded(LoadAttempt<K, V> ended, @Nullable FillOutcome outcome) {
+  void onLoaded(LoadAttempt<K, V> ended, @Nullable FillOutcome outcome) {
     if (!policy.isOn()) {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
     // A load that ended after its hedge may have been blocked by it, so its time is ignored.
     if (nestedLoads == 0 && (first || (outcome == null && !overdue))) {
-      policy.loaded(
-          requireNonNull(ended.sponsor),
+      policy.recordLoadTime(
+          requireNonNull(ended.loadingCall),
           ended.loadNanos(),
           requireNonNull(note).usualMillis(),
           hedges > 0 || outcome == FillOutcome.STORED_LATE);
@@ -424,14 +424,14 @@ final class Hedging<K, V> {
   }
 
   /** Counts a lost load for each waiter, because the loading caller has left. */
-  void leaderLeft() {
+  void onLeaderLeft() {
     FillLease lost = held;
     if (lost != null) {
       callers.all().forEach(call -> call.history().addLoad(lost.epoch, lost.seq, hedges > 0));
     } else {
       callers.all().forEach(call -> call.history().addLoad());
     }
-    replaces = true;
+    replacesLoad = true;
     overdue = false;
     nestedLoads = 0;
   }

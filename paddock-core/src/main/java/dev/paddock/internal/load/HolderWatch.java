@@ -24,50 +24,50 @@ import org.jspecify.annotations.Nullable;
  */
 final class HolderWatch {
   private static final long FIRST_POLL_NANOS = 50_000_000L;
-  private static final long HINTED_POLL_NANOS = 500_000_000L;
+  private static final long SUBSCRIBED_POLL_NANOS = 500_000_000L;
   static final long MAX_POLL_NANOS = 1_000_000_000L;
-  private static final long TAKEOVER_SPREAD_NANOS = 20_000_000L;
+  private static final long TAKEOVER_JITTER_NANOS = 20_000_000L;
 
   private final EngineContext engine;
   private final CacheEvents events;
   private final StoreKey key;
-  private final Consumer<Runnable> turn;
-  private final Runnable look;
-  private final Predicate<StoredEntry> take;
+  private final Consumer<Runnable> serial;
+  private final Runnable poll;
+  private final Predicate<StoredEntry> tryServe;
 
   private boolean waiting;
-  private boolean hinted;
-  private @Nullable StoredEntry news;
+  private boolean notified;
+  private @Nullable StoredEntry notifiedValue;
   private @Nullable HintSubscription subscription;
   private long pollNanos = FIRST_POLL_NANOS;
   private Environment.@Nullable Timer timer;
-  private long lookNanos;
+  private long nextPollNanos;
 
   /**
    * Creates an idle watch. Both callbacks run in the flight's serialized tasks.
    *
-   * @param take serves the value in a notification, or returns false if it can't be used
+   * @param tryServe serves the value in a notification, or returns false if it can't be used
    */
   HolderWatch(
       EngineContext engine,
       CacheEvents events,
       StoreKey key,
-      Consumer<Runnable> turn,
-      Runnable look,
-      Predicate<StoredEntry> take) {
+      Consumer<Runnable> serial,
+      Runnable poll,
+      Predicate<StoredEntry> tryServe) {
     this.engine = engine;
     this.events = events;
     this.key = key;
-    this.turn = turn;
-    this.look = look;
-    this.take = take;
+    this.serial = serial;
+    this.poll = poll;
+    this.tryServe = tryServe;
   }
 
   /** Starts remembering notifications, because the poll being sent may miss their changes. */
-  void looking() {
+  void onPollSent() {
     waiting = false;
-    hinted = false;
-    news = null;
+    notified = false;
+    notifiedValue = null;
     cancelTimer();
   }
 
@@ -78,72 +78,75 @@ final class HolderWatch {
    */
   void waitFor(long leftNanos) {
     waiting = true;
-    if (hinted) {
-      follow(news);
+    if (notified) {
+      serveOrPoll(notifiedValue);
       return;
     }
     if (subscription == null) {
-      HintSubscription mine =
-          engine.gateway().store().subscribe(key, entry -> turn.accept(() -> onHint(entry)));
-      subscription = mine;
-      mine.ready().whenComplete((ready, error) -> turn.accept(() -> onReady(mine, ready)));
+      HintSubscription opened =
+          engine
+              .gateway()
+              .store()
+              .subscribe(key, entry -> serial.accept(() -> onNotification(entry)));
+      subscription = opened;
+      opened.ready().whenComplete((ready, error) -> serial.accept(() -> onReady(opened, ready)));
     }
-    long poll = (long) (pollNanos * (0.75 + 0.5 * engine.randomUnit()));
+    long delay = (long) (pollNanos * (0.75 + 0.5 * engine.randomUnit()));
     pollNanos = Math.min(pollNanos * 2, MAX_POLL_NANOS);
     // Add jitter, so that the waiting processes do not all poll at the same moment.
-    long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_SPREAD_NANOS * engine.randomUnit());
-    lookIn(Math.min(poll, takeover));
+    long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_JITTER_NANOS * engine.randomUnit());
+    schedulePoll(Math.min(delay, takeover));
   }
 
   /** Moves the next poll forward if it is due later than the given delay. */
-  void lookWithin(long nanos) {
-    if (waiting && nanos < lookNanos - engine.env().nanoTime()) {
-      lookIn(Math.max(0, nanos));
+  void pollWithin(long nanos) {
+    if (waiting && nanos < nextPollNanos - engine.env().nanoTime()) {
+      schedulePoll(Math.max(0, nanos));
     }
   }
 
-  private void lookIn(long nanos) {
+  private void schedulePoll(long nanos) {
     cancelTimer();
-    lookNanos = engine.env().nanoTime() + nanos;
-    timer = engine.env().schedule(() -> turn.accept(this::onTimer), nanos);
+    nextPollNanos = engine.env().nanoTime() + nanos;
+    timer = engine.env().schedule(() -> serial.accept(this::onTimer), nanos);
   }
 
   private void onTimer() {
     if (waiting) {
-      look.run();
+      poll.run();
     }
   }
 
-  private void onHint(@Nullable StoredEntry entry) {
+  private void onNotification(@Nullable StoredEntry entry) {
     if (waiting) {
-      follow(entry);
+      serveOrPoll(entry);
     } else {
-      hinted = true;
-      news = entry == null ? news : entry;
+      notified = true;
+      notifiedValue = entry == null ? notifiedValue : entry;
     }
   }
 
-  private void follow(@Nullable StoredEntry entry) {
-    if (entry == null || !take.test(entry)) {
-      look.run();
+  private void serveOrPoll(@Nullable StoredEntry entry) {
+    if (entry == null || !tryServe.test(entry)) {
+      poll.run();
     }
   }
 
   // Compared by identity, to ignore a subscription that has since been closed.
   @SuppressWarnings("ReferenceEquality")
-  private void onReady(HintSubscription of, @Nullable Boolean ready) {
-    if (of == subscription) {
+  private void onReady(HintSubscription opened, @Nullable Boolean ready) {
+    if (opened == subscription) {
       events.subscribed(Boolean.TRUE.equals(ready));
     }
-    if (of == subscription && Boolean.TRUE.equals(ready)) {
-      pollNanos = HINTED_POLL_NANOS;
-      onHint(null);
+    if (opened == subscription && Boolean.TRUE.equals(ready)) {
+      pollNanos = SUBSCRIBED_POLL_NANOS;
+      onNotification(null);
     }
   }
 
   /** Stops watching. Idempotent; a new wait may follow. */
   void close() {
-    looking();
+    onPollSent();
     if (subscription != null) {
       subscription.close();
       subscription = null;

@@ -205,7 +205,7 @@ final class LeaseRequests<K, V> {
     holderUntilNanos = engine.env().nanoTime() + reply.leftMillis() * 1_000_000L;
   }
 
-  FillLease granted(AcquireReply reply) {
+  FillLease toLease(AcquireReply reply) {
     boolean degraded = reply.status() == AcquireReply.Status.DEGRADED;
     events.leaseGranted(key, reply.epoch(), reply.seq(), degraded);
     if (degraded) {
@@ -237,7 +237,7 @@ final class LeaseRequests<K, V> {
         table.cache.config().renewal() ? table.leases.firstRenewalNanos(leaseMillis) : 0);
   }
 
-  void heldByAnother(AcquireReply reply) {
+  void onHeldByAnother(AcquireReply reply) {
     if (reply.epoch() != holderEpoch) {
       holderEpoch = reply.epoch();
       epochsSeen++;
@@ -250,7 +250,7 @@ final class LeaseRequests<K, V> {
 
   /** Returns why the callers should load without the lease, or null if they should keep waiting. */
   @Nullable String reasonToStopWaiting(Callers<K, V> callers) {
-    if (epochsSeen > MAX_EPOCHS && callers.someHasWaitedHalf()) {
+    if (epochsSeen > MAX_EPOCHS && callers.anyHasUsedHalfOfMaxWait()) {
       events.unstorable(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }

@@ -26,14 +26,14 @@ import java.util.concurrent.TimeUnit;
 final class LeaseSizing {
   private static final int RECENT_LOADS = 100;
 
-  private static final int JUDGED_LEASES = 50;
-  private static final double TOLERATED = 0.1;
-  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final int SAMPLE_SIZE = 50;
+  private static final double TOLERATED_FRACTION = 0.1;
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
   private final Events<CacheEvent> events;
   private final String cache;
-  private final boolean measured;
+  private final boolean adaptive;
   private final long floorMillis;
   private final long capMillis;
 
@@ -53,7 +53,7 @@ final class LeaseSizing {
     this.env = env;
     this.events = events;
     this.cache = config.name();
-    this.measured = config.leaseMeasured();
+    this.adaptive = config.leaseMeasured();
     this.floorMillis = Limits.millisRoundedUp(config.leaseFloor());
     this.capMillis = Limits.millisRoundedUp(config.leaseCap());
     this.leaseMillis = Limits.millisRoundedUp(config.leaseTime());
@@ -68,12 +68,12 @@ final class LeaseSizing {
    * lease, so waiting that long saves them a command.
    */
   long firstRenewalNanos(long grantedMillis) {
-    return grantedMillis * 1_000_000L / (measured ? 2 : 3);
+    return grantedMillis * 1_000_000L / (adaptive ? 2 : 3);
   }
 
   /** Records the duration of a load that returned or exceeded {@code maxLoadTime}. */
-  void loaded(long nanos) {
-    if (!measured) {
+  void recordLoadTime(long nanos) {
+    if (!adaptive) {
       return;
     }
     // Always rounded up, so that an equally long load ends before its first renewal.
@@ -94,22 +94,23 @@ final class LeaseSizing {
 
   /** Records whether a completed load's lease was renewed or expired, and reports if many were. */
   void leaseEnded(StoreKey key, long lengthMillis, int renewals, boolean ranOut) {
-    double part;
+    double fraction;
     lock.lock();
     try {
       leases++;
       // Renewing an adaptive lease is normal, so only fixed leases count.
-      renewed += renewals > 0 && !measured ? 1 : 0;
+      renewed += renewals > 0 && !adaptive ? 1 : 0;
       lost += ranOut ? 1 : 0;
-      if (leases < JUDGED_LEASES) {
+      if (leases < SAMPLE_SIZE) {
         return;
       }
-      part = (double) Math.max(renewed, lost) / leases;
+      fraction = (double) Math.max(renewed, lost) / leases;
       leases = 0;
       renewed = 0;
       lost = 0;
       long now = env.nanoTime();
-      if (part <= TOLERATED || (warned && now - warnedNanos < QUIET_NANOS)) {
+      if (fraction <= TOLERATED_FRACTION
+          || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }
       warned = true;
@@ -120,7 +121,7 @@ final class LeaseSizing {
     if (events.on()) {
       events.emit(
           new CacheEvent.LeaseTooShort(
-              cache, key.toString(), Duration.ofMillis(lengthMillis), part));
+              cache, key.toString(), Duration.ofMillis(lengthMillis), fraction));
     }
   }
 }

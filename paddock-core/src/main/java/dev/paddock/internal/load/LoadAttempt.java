@@ -43,7 +43,7 @@ final class LoadAttempt<K, V> {
     /** Tells a batch not to wait for this key. */
     void skip() {
       if (loader instanceof BulkLoad<K, V> batch) {
-        batch.decided(call.storeKey);
+        batch.stopWaitingFor(call.storeKey);
       }
     }
   }
@@ -54,7 +54,7 @@ final class LoadAttempt<K, V> {
    * @param replaced the old value that came with the grant, if any
    * @param markers the tag markers as of the grant; null if the cache uses none
    */
-  record Basis(
+  record StartState(
       StoreCondition store, @Nullable StoredEntry replaced, @Nullable MarkerSnapshot markers) {}
 
   final long startNanos;
@@ -92,7 +92,7 @@ final class LoadAttempt<K, V> {
   @Nullable Call<K, V> leader;
 
   /** The call that supplies the loader and the options. */
-  @Nullable Call<K, V> sponsor;
+  @Nullable Call<K, V> loadingCall;
 
   @Nullable LoadPermits<K, V> permits;
 
@@ -109,7 +109,7 @@ final class LoadAttempt<K, V> {
       LoadSupervisor<K, V> supervisor,
       CacheParts<K, V> cache,
       CurrentLease current,
-      Basis basis) {
+      StartState startState) {
     this.cache = cache;
     this.flight = flight;
     this.key = flight.key();
@@ -118,9 +118,9 @@ final class LoadAttempt<K, V> {
     this.storable = current.isPresent();
     FillLease held = current.get();
     this.reason = held == null ? AcquireReply.Reason.USUAL : held.reason;
-    this.store = basis.store();
-    this.replaced = basis.replaced();
-    this.markers = basis.markers();
+    this.store = startState.store();
+    this.replaced = startState.replaced();
+    this.markers = startState.markers();
     this.stamp = new AtomicLong(cache.local().stamp(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
@@ -180,7 +180,7 @@ final class LoadAttempt<K, V> {
 
   private LoadRun<K, V> prepare(
       Call<K, V> call, Loader<K, V> loader, boolean leads, Runnable onEnd) {
-    sponsor = call;
+    loadingCall = call;
     call.loads = true;
     leader = leads ? call : null;
     run =
@@ -194,7 +194,7 @@ final class LoadAttempt<K, V> {
             ended -> {
               if (ended.failure() == null) {
                 if (leads) {
-                  call.loadDone();
+                  call.onLoadDone();
                 }
                 encode(ended);
               }
@@ -238,8 +238,8 @@ final class LoadAttempt<K, V> {
   }
 
   /** Returns whether a caller's thread is inside the loader and can't leave it. */
-  boolean holds(Call<K, V> call) {
-    return call == leader && call.blocks() && !run().runsElsewhere();
+  boolean blocksThreadOf(Call<K, V> call) {
+    return call == leader && call.blocks() && !run().isNonBlocking();
   }
 
   /** Returns whether a cache has the same engine, whose adopted caches share their keys. */
@@ -266,13 +266,13 @@ final class LoadAttempt<K, V> {
   }
 
   /** Reports the end of the load, once. */
-  void ended(LoadEnd end) {
+  void reportEnd(LoadEnd end) {
     if (!endReported) {
       endReported = true;
       loadNanos = elapsedNanos();
       cache.events().loadEnded(key, Duration.ofNanos(loadNanos), avoided ? LoadEnd.AVOIDED : end);
       if ((end == LoadEnd.LOADED || end == LoadEnd.ABSENT)
-          && (inBackground || requireNonNull(sponsor).isRefreshing())) {
+          && (inBackground || requireNonNull(loadingCall).isRefreshing())) {
         cache.events().refreshed(key);
       }
     }
@@ -313,7 +313,7 @@ final class LoadAttempt<K, V> {
 
   /** Returns whether a caller may get the result of this load, which has not failed. */
   boolean isSharedWith(Call<K, V> call) {
-    boolean plain = !call.isDescribed() && !requireNonNull(sponsor).isDescribed();
+    boolean plain = !call.hasClaimant() && !requireNonNull(loadingCall).hasClaimant();
     return isCacheable()
         || (plain && (cache.config().shareUncachedResults() || !run().isSkipped()));
   }
@@ -328,13 +328,13 @@ final class LoadAttempt<K, V> {
   private EntryFactory.Ttl ttl() {
     Duration own = run().ownTimeToLive();
     if (own == null && run().value() != null) {
-      own = requireNonNull(sponsor).options.timeToLive();
+      own = requireNonNull(loadingCall).options.timeToLive();
     }
     return cache.entries().ttl(own, run().value() == null, run().ownStaleWindow());
   }
 
   private List<String> tags() {
-    Call<K, V> call = requireNonNull(sponsor);
+    Call<K, V> call = requireNonNull(loadingCall);
     boolean inherit =
         (call.refresh && call.options.tags().isEmpty())
             || (run().isUnchanged() && run().tags().isEmpty());

@@ -40,7 +40,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private volatile @Nullable Duration timeToLive;
   private volatile @Nullable Duration serveStaleFor;
   private volatile @Nullable Duration coolDown;
-  private volatile @Nullable V kept;
+  private volatile @Nullable V unchangedValue;
   private final AtomicReference<List<String>> tags = new AtomicReference<>(List.of());
   private volatile boolean skipped;
   private volatile boolean absent;
@@ -136,7 +136,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   private void end(@Nullable V result, @Nullable Throwable error) {
-    V unchanged = kept;
+    V unchanged = unchangedValue;
     value = absent ? null : unchanged != null ? unchanged : result;
     failure = error;
     if (error != null) {
@@ -185,9 +185,9 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   /** Returns whether the load proceeds without occupying its caller's thread. */
-  boolean runsElsewhere() {
+  boolean isNonBlocking() {
     return loader instanceof BulkLoad<K, V> together
-        ? together.runsElsewhere() || (permits != null && permits.awaitsBatch())
+        ? together.isNonBlocking() || (permits != null && permits.awaitsBatch())
         : isAsynchronous(loader);
   }
 
@@ -211,7 +211,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   /** Returns whether the value is the stale one, because the source has not changed. */
   boolean isUnchanged() {
-    return kept != null;
+    return unchangedValue != null;
   }
 
   @Nullable Duration ownTimeToLive() {
@@ -286,7 +286,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
               + storeKey
               + " that could be kept: call notModified only if staleValue() is not null");
     }
-    kept = unchanged;
+    unchangedValue = unchanged;
   }
 
   @Override

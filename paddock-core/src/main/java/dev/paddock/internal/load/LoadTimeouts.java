@@ -29,10 +29,10 @@ final class LoadTimeouts<K, V> {
   }
 
   /** Starts the timeout of the caller whose loader runs. */
-  void loadStarted(LoadAttempt<K, V> load, Call<K, V> sponsor) {
+  void loadStarted(LoadAttempt<K, V> load, Call<K, V> loadingCall) {
     attempt = load;
-    if (!startSoft(sponsor)) {
-      startHard(sponsor);
+    if (!startSoft(loadingCall)) {
+      startHard(loadingCall);
     }
   }
 
@@ -57,7 +57,7 @@ final class LoadTimeouts<K, V> {
 
   private void startHard(Call<K, V> call) {
     Duration hard = table.cache.config().hardLoadTimeout();
-    if (hard != null && attempt != null && call == attempt.sponsor) {
+    if (hard != null && attempt != null && call == attempt.loadingCall) {
       callers.startLoadTimer(call, hard.toNanos() - attempt.elapsedNanos(), this::onHard);
     }
   }

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  */
 public final class LoadWarnings {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private enum Kind {
     HEDGED,
@@ -40,7 +40,7 @@ public final class LoadWarnings {
   private final RecentEndings recent;
 
   // The application's code bounds the number of methods.
-  private final Map<List<Object>, Long> latest = new ConcurrentHashMap<>();
+  private final Map<List<Object>, Long> lastLoggedNanos = new ConcurrentHashMap<>();
 
   private volatile Supplier<String> limitSetting =
       () -> ".loadLimit(\"source\", " + Coordinator.OVERLOAD_PERMITS + ")";
@@ -56,11 +56,11 @@ public final class LoadWarnings {
   }
 
   /** Reports an extra load without a warning, because it is normal for a transaction. */
-  void quietLoad(Call<?, ?> call) {
+  void reportExpectedLoad(Call<?, ?> call) {
     extraLoad(call, Cause.BYPASSED);
   }
 
-  void hedged(Call<?, ?> call) {
+  void reportHedge(Call<?, ?> call) {
     extraLoad(call, Cause.HEDGED);
     warn(
         call,
@@ -72,7 +72,7 @@ public final class LoadWarnings {
                 + wording.remedy(" Waiters keep their threads, for as long as maxWait allows."));
   }
 
-  void bypassed(Call<?, ?> call) {
+  void reportBypass(Call<?, ?> call) {
     extraLoad(call, Cause.BYPASSED);
     String what = "callers of a key run %s without waiting for other loads, because its loads ";
     FailureTypes failure = recent.failureTypes(call.storeKey);
@@ -122,8 +122,8 @@ public final class LoadWarnings {
     }
   }
 
-  void keyOverloaded(Call<?, ?> call) {
-    overloaded(
+  void reportKeyOverload(Call<?, ?> call) {
+    reportOverload(
         call,
         "loads of a key keep timing out or finding their source unavailable in %s."
             + " Until one ends otherwise,"
@@ -131,11 +131,11 @@ public final class LoadWarnings {
         " With many hot keys, that can still be too much.");
   }
 
-  void cacheOverloaded(Call<?, ?> call) {
-    overloaded(call, "loads keep timing out or finding their source unavailable in %s.", "");
+  void reportCacheOverload(Call<?, ?> call) {
+    reportOverload(call, "loads keep timing out or finding their source unavailable in %s.", "");
   }
 
-  private void overloaded(Call<?, ?> call, String what, String whyALimit) {
+  private void reportOverload(Call<?, ?> call, String what, String whyALimit) {
     emit(new CacheEvent.SourceOverloaded(cache.config().name(), call.storeKey.toString()));
     warn(call, Kind.OVERLOADED, () -> what + limitAdvice(whyALimit));
   }
@@ -168,8 +168,9 @@ public final class LoadWarnings {
     long now = cache.engine().env().nanoTime();
     Object method = WaitPolicy.method(call);
     List<Object> subject = List.of(method, kind);
-    Long last = latest.putIfAbsent(subject, now);
-    if (last == null || (now - last >= WARNING_NANOS && latest.replace(subject, last, now))) {
+    Long last = lastLoggedNanos.putIfAbsent(subject, now);
+    if (last == null
+        || (now - last >= LOG_INTERVAL_NANOS && lastLoggedNanos.replace(subject, last, now))) {
       LOGGER.log(
           System.Logger.Level.WARNING,
           "Cache " + cache.config().name() + ": " + warning.get().replace("%s", nameOf(method)));

@@ -24,7 +24,7 @@ final class QueuedBypass<K, V> {
   }
 
   /** Ends the flight and returns true if its caller no longer needs a load of its own. */
-  boolean leaves() {
+  boolean tryLeave() {
     // Others wait for the lease holder's load, and a key in a batch leaves only with its batch.
     if (parts.lease().owned() != null
         || flight.state() != FlightState.QUEUED

@@ -39,7 +39,7 @@ final class Settlement<K, V> {
   private final Callers<K, V> callers;
   private final CurrentLease lease;
   private final LoadAttempt<K, V> load;
-  private final Call<K, V> sponsor;
+  private final Call<K, V> loadingCall;
 
   /** The late callers that arrived before the fill or the lease check was sent. */
   private final Set<Call<K, V>> awaitingProof = new HashSet<>();
@@ -52,7 +52,7 @@ final class Settlement<K, V> {
     this.callers = parts.callers();
     this.lease = parts.lease();
     this.load = load;
-    this.sponsor = requireNonNull(load.sponsor);
+    this.loadingCall = requireNonNull(load.loadingCall);
   }
 
   /** Stores and shares the loader's result. Returns whether a write was sent to the store. */
@@ -60,7 +60,7 @@ final class Settlement<K, V> {
     if (load.store.isOutage()) {
       load.keepForOutage();
     }
-    boolean shared = load.isSharedWith(sponsor);
+    boolean shared = load.isSharedWith(loadingCall);
     boolean countsAsUnstored = !shared && parts.mode().countsForWaiters();
     if (countsAsUnstored && deferred) {
       // The transaction rolled back, which counts as a failed load.
@@ -76,11 +76,11 @@ final class Settlement<K, V> {
     FillLease held = lease.get();
     FillRequest request = held == null ? null : load.fillRequest(held);
     if (held != null && request != null) {
-      boolean awaited = parts.hedging().isAwaited(sponsor);
+      boolean awaited = parts.hedging().isAwaited(loadingCall);
       fill(held, table.receipts.addTo(request, load, awaited));
       return true;
     }
-    parts.hedging().loaded(load, null);
+    parts.hedging().onLoaded(load, null);
     if (held != null && shared && !callers.late().isEmpty() && !load.run().isSkipped()) {
       proveByLease(held);
     } else {
@@ -106,11 +106,11 @@ final class Settlement<K, V> {
     if (outcome == null || outcome == FillOutcome.REFUSED) {
       load.keepForOutage();
     }
-    parts.hedging().loaded(load, outcome);
+    parts.hedging().onLoaded(load, outcome);
     // For an adopted key, the store reports that it is full only after checking the lease.
     boolean proven =
         FillWriter.isProof(outcome)
-            || (outcome == FillOutcome.REFUSED && sponsor instanceof ClaimCall);
+            || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
     // The store cannot see another client's delete. Callers that ask again confirm the value.
     boolean confirmed = request.receipt() != FillRequest.Receipt.UNCONFIRMED;
     answerCallers(proven && confirmed && load.mayShare(request));
@@ -184,19 +184,21 @@ final class Settlement<K, V> {
     FlightMode mode = parts.mode();
     // The backoff of a refresh is local, because one in the store would outlast the value.
     Duration coolDown =
-        mode == FlightMode.REFRESH || (sponsor.isDescribed() && classified.denied())
+        mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
             ? Duration.ZERO
             : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
     Duration retryAfter = lease.isPresent() || load.store.isOutage() ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
     // A configured failure backoff replaces the WaitPolicy's handling of failures.
     Ending ending =
-        coolDown.isZero() && mode.countsForWaiters() && !table.waiting.sharesUncached(sponsor)
-            ? table.waiting.failed(sponsor, classified, load.loadNanos())
+        coolDown.isZero() && mode.countsForWaiters() && !table.waiting.sharesUncached(loadingCall)
+            ? table.waiting.recordFailure(loadingCall, classified, load.loadNanos())
             : null;
     lease.release(ending, Limits.millisRoundedUp(coolDown));
     List<Call<K, V>> all = flight.finish();
-    if (mode == FlightMode.REFRESH || !all.contains(sponsor) || table.fallbacks.hasStale(sponsor)) {
+    if (mode == FlightMode.REFRESH
+        || !all.contains(loadingCall)
+        || table.fallbacks.hasStale(loadingCall)) {
       String type = classified.types().get(0);
       table.cache.events().refreshFailed(key, "a refresh failed with " + type, failure);
     }
@@ -205,11 +207,11 @@ final class Settlement<K, V> {
       boolean stale = table.fallbacks.hasStale(call);
       callers.endWait(call, stale ? WaitEnd.ANSWERED : WaitEnd.FAILED);
       if (stale
-          || call == sponsor
-          || (table.waiting.sharesUncached(call) && table.waiting.sharesUncached(sponsor))) {
+          || call == loadingCall
+          || (table.waiting.sharesUncached(call) && table.waiting.sharesUncached(loadingCall))) {
         table.fallbacks.answer(
             call,
-            call == sponsor ? Reason.OWN_LOAD_FAILED : Reason.LOAD_FAILED,
+            call == loadingCall ? Reason.OWN_LOAD_FAILED : Reason.LOAD_FAILED,
             retryAfter,
             failure);
       } else {

@@ -41,7 +41,7 @@ final class WaitExceptions {
 
   PaddockException of(
       Call<?, ?> call, Reason reason, Duration retryAfter, @Nullable Throwable cause) {
-    String key = shown(call.storeKey);
+    String key = displayName(call.storeKey);
     Duration maxWait = call.options.maxWait();
     return switch (reason) {
       case MAX_WAIT ->
@@ -55,23 +55,25 @@ final class WaitExceptions {
                       maxWait.compareTo(config.maxLoadTime()) < 0
                           ? "maxWait."
                           : "maxWait and maxLoadTime.")
-                  + substitutes(),
+                  + fallbackAdvice(),
               retryAfter);
       case QUEUE_TIMEOUT -> {
-        String message = noPermit(key) + " within " + maxWait + "." + moreLoads(false);
+        String message = noPermit(key) + " within " + maxWait + "." + limitAdvice(false);
         yield config.loadLimit() == null
             ? new FillTimeoutException(message, retryAfter)
             : new TooManyLoadsException(message);
       }
       case QUEUE_FULL ->
           new TooManyLoadsException(
-              noPermit(key) + ", because too many loads are running and queued." + moreLoads(true));
+              noPermit(key)
+                  + ", because too many loads are running and queued."
+                  + limitAdvice(true));
       case LOADS_TIME_OUT ->
           new TooManyLoadsException(
               noPermit(key)
                   + ", because the loads that have the permits keep timing out."
                   + " Check their source, and try again later."
-                  + substitutes());
+                  + fallbackAdvice());
       case HARD_TIMEOUT ->
           new FillTimeoutException(
               "the load of "
@@ -79,7 +81,7 @@ final class WaitExceptions {
                   + wording.reword(" takes longer than hardLoadTimeout = ")
                   + config.hardLoadTimeout()
                   + " and continues in the background. Try again later, or raise that timeout."
-                  + substitutes(),
+                  + fallbackAdvice(),
               retryAfter);
       case MAX_LOAD_TIME ->
           new FillTimeoutException(
@@ -106,7 +108,7 @@ final class WaitExceptions {
   }
 
   /** Formats a key for a message. An adopted key is shown without the engine's internal prefix. */
-  private String shown(StoreKey key) {
+  private String displayName(StoreKey key) {
     byte[] bytes = key.bytes();
     String own =
         StoreKey.of(Arrays.copyOfRange(bytes, cache.space().prefix().length, bytes.length))
@@ -128,7 +130,7 @@ final class WaitExceptions {
   }
 
   /** Returns advice on allowing more loads, naming only the limits that are set. */
-  private String moreLoads(boolean queueFull) {
+  private String limitAdvice(boolean queueFull) {
     Wording process = cache.engine().wording();
     Set<String> limits = new LinkedHashSet<>();
     if (config.loadLimit() != null) {
@@ -146,13 +148,13 @@ final class WaitExceptions {
     limits.remove("");
     return " Try again later"
         + (limits.isEmpty() ? "." : ", or raise " + String.join(" or ", limits) + ".")
-        + substitutes()
+        + fallbackAdvice()
         + (config.loadLimit() == null
             ? ""
             : " If a load made this call from another thread, use LoadLimit.propagate.");
   }
 
-  private String substitutes() {
+  private String fallbackAdvice() {
     return wording.remedy(" To serve a stale value instead, set failSafeFor.")
         + wording.remedy(" To return a default, use Otherwise.fallback.");
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitTimer {
   private final Environment env;
-  private final Consumer<Runnable> turn;
+  private final Consumer<Runnable> serial;
   private final PriorityQueue<Wait> waits = new PriorityQueue<>(1);
   private int active;
   private Environment.@Nullable Timer timer;
@@ -44,9 +44,9 @@ final class WaitTimer {
     }
   }
 
-  WaitTimer(Environment env, Consumer<Runnable> turn) {
+  WaitTimer(Environment env, Consumer<Runnable> serial) {
     this.env = env;
-    this.turn = turn;
+    this.serial = serial;
   }
 
   Wait start(Runnable onTimeout, long nanos) {
@@ -79,6 +79,6 @@ final class WaitTimer {
     timer =
         next == null
             ? null
-            : env.schedule(() -> turn.accept(this::expire), next.deadlineNanos - env.nanoTime());
+            : env.schedule(() -> serial.accept(this::expire), next.deadlineNanos - env.nanoTime());
   }
 }

@@ -334,7 +334,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "waiters rely on the hint, which may be lost",
             ENGINE + "load/HolderWatch.java",
             Worlds.CACHE,
-            "Math.min(poll, takeover));",
+            "Math.min(delay, takeover));",
             "Long.MAX_VALUE >> 1);"),
         of(
             "waits-without-limit",

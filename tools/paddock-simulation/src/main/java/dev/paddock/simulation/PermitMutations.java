@@ -31,13 +31,13 @@ final class PermitMutations {
             "queued-callers-stay",
             "the callers of a process's own queued load never give up",
             ENGINE + "load/LoadPermits.java",
-            "parts.answers().whileQueued();",
+            "parts.answers().endFutileWaits();",
             ""),
         of(
             "remote-callers-stay",
             "callers that wait for another process's queued load never give up",
             ENGINE + "load/Acquisition.java",
-            "answers.whileQueued();",
+            "answers.endFutileWaits();",
             ""),
         of(
             "one-timeout-ends-wait",
@@ -116,6 +116,6 @@ final class PermitMutations {
             "a caller that bypasses its key ignores the load limit",
             ENGINE + "load/LoadPermits.java",
             "this.limiter = cache.limiter();",
-            "this.limiter = parts.mode() == FlightMode.BESIDE ? null : cache.limiter();"));
+            "this.limiter = parts.mode() == FlightMode.BYPASS ? null : cache.limiter();"));
   }
 }

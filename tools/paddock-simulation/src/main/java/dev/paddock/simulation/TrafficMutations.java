@@ -25,7 +25,7 @@ final class TrafficMutations {
             "failure-shared",
             "waiters get the exception of another caller",
             ENGINE + "load/Settlement.java",
-            "(table.waiting.sharesUncached(call) && table.waiting.sharesUncached(sponsor))",
+            "(table.waiting.sharesUncached(call) && table.waiting.sharesUncached(loadingCall))",
             "true"),
         of(
             "method-runs-twice",
