@@ -7,20 +7,20 @@ package dev.paddock.internal.load;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the load of a claim that is granted. Its methods run inside the engine. */
+/** Callbacks for a {@link GrantedLoad}. They run inside the engine, so they must not block. */
 public interface GrantObserver {
   GrantObserver NONE = (stored, timeToLive, loadNanos) -> {};
 
-  /** Whether the loaded bytes may be stored. */
+  /** Returns whether the loaded bytes may be stored. */
   default boolean accepts(byte[] bytes) {
     return true;
   }
 
-  /** Whether the load is a refresh, and the value that it replaces has expired by now. */
+  /** Returns whether the load is a refresh, and the value that it replaces has expired by now. */
   default boolean hasOldValueExpired() {
     return false;
   }
 
-  /** The load has ended; the TTL is that of its fill, if it had one. */
+  /** Called when the load has ended. The TTL is that of its value, or null. */
   void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos);
 }

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A run whose caller loads outside the engine. */
+/** A load that the caller runs itself, outside the engine, and ends through this object. */
 public final class GrantedLoad<K, V> implements Grant {
   private final LoadRun<K, V> run;
   private final LoadAttempt<K, V> attempt;
@@ -44,23 +44,22 @@ public final class GrantedLoad<K, V> implements Grant {
                 observer.ended(FillWriter.isProof(outcome), filledFor, attempt.loadNanos()));
   }
 
-  /** The key as it was claimed. */
   public KeyRange key() {
     return KeyRange.key((byte[]) run.key());
   }
 
-  /** Whether this is a load of the given cache's engine that has not ended. */
+  /** Returns whether the load is still running, and belongs to the given cache's engine. */
   public boolean isOpenIn(CacheParts<?, ?> cache) {
     return attempt.belongsTo(cache) && !ended.get();
   }
 
-  /** Whether this process has left the key alone since the load began. */
+  /** Returns false if this process has changed the key since the load began. */
   public boolean isCurrent() {
-    // Not by its stamp, which the other keys of a large transaction share.
+    // Stamps are striped, so a large transaction's other keys would look like a change.
     return !(attempt.detached || attempt.forgotten) || attempt.flight.isJoinable();
   }
 
-  /** Notes that its caller has found a value, and will not run its method. */
+  /** Records that the caller has found a value, and will not run its method. */
   public void avoided() {
     attempt.avoided = true;
   }
@@ -71,17 +70,17 @@ public final class GrantedLoad<K, V> implements Grant {
     attempt.ignoreOneChange();
   }
 
-  /** The owner of its lease, or null if it has none. */
+  /** Returns the lease's owner ID, or null if the load owns no lease. */
   public @Nullable String owner() {
     return attempt.owner();
   }
 
-  /** The epoch of its lease, if it has an {@link #owner}. */
+  /** Returns the lease's epoch. The load must have an {@link #owner}. */
   public long epoch() {
     return attempt.epoch();
   }
 
-  /** Holds the fill back until a write that the load itself has made ends. */
+  /** Delays storing the value until one of the loader's own writes has completed. */
   public void fillAfter(CompletableFuture<?> write) {
     ownWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
   }
@@ -210,7 +209,7 @@ public final class GrantedLoad<K, V> implements Grant {
     attempt.supervisor.deferFill(attempt, delay.toNanos());
   }
 
-  @SuppressWarnings("unchecked") // Only caches of plain objects share the results of claims.
+  @SuppressWarnings("unchecked") // V is Object in every cache whose claims store values.
   private V cast(Object value) {
     return (V) value;
   }

@@ -47,7 +47,7 @@ public final class LoadStack {
     }
   }
 
-  /** The fleet-wide permits that a call on this thread may borrow. */
+  /** Returns the fleet-wide permits that a call on this thread may borrow. */
   static List<Permit> permits() {
     Frame frame = TOP.get();
     return frame == null ? List.of() : frame.permits;
@@ -72,13 +72,13 @@ public final class LoadStack {
     return TOP.get() != null;
   }
 
-  /** Whether this thread is part of a load that has one of a limit's permits. */
+  /** Returns whether this thread is part of a load that has one of a limit's permits. */
   public static boolean holdsPermit(LoadLimiter limiter) {
     return Permit.union(List.of(), permits()).stream()
         .anyMatch(permit -> permit.limiter == limiter);
   }
 
-  /** Whether waiting for a key would mean waiting for this thread. */
+  /** Returns whether waiting for a key would mean waiting for this thread. */
   public static boolean isLoading(KeySpace space, StoreKey key) {
     for (Frame frame = TOP.get(); frame != null; frame = frame.outer) {
       if (frame.space == space && frame.keys.contains(key)) {
@@ -103,7 +103,7 @@ public final class LoadStack {
     }
   }
 
-  /** Whether the innermost loader is the cache's own bulk loader. */
+  /** Returns whether the innermost loader is the cache's own bulk loader. */
   public static boolean isInBatch(KeySpace space) {
     Frame frame = TOP.get();
     return frame != null && frame.space == space && frame.reentrant;
