@@ -36,9 +36,9 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
                 + name
                 + ": "
                 + file
-                + " holds "
-                + (at < 0 ? "nowhere" : "more than once")
-                + " what was to be changed: "
+                + " contains "
+                + (at < 0 ? "no match" : "several matches")
+                + " for: "
                 + edit.from());
       }
       text = text.replace(edit.from(), edit.to());
@@ -104,14 +104,14 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             ""),
         of(
             "lease-release-by-anybody",
-            "LEASE_RELEASE deletes without a look at the owner",
+            "LEASE_RELEASE deletes without checking the owner",
             REDIS + "lease_release.lua",
             Worlds.LEASE,
             "if holder[1] ~= ARGV[1] then",
             "if false then"),
         of(
             "fill-without-epoch",
-            "FILL does not ask whether something newer has happened",
+            "FILL ignores an invalidation during the load",
             REDIS + "fill.lua",
             Worlds.CACHE,
             "if epoch == NO_EPOCH or record.epoch ~= epoch then",
@@ -189,7 +189,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "'KEEPTTL')\n  if not failed(reply) then"),
         of(
             "extend-makes-anew",
-            "LEASE_EXTEND makes a lease that is gone",
+            "LEASE_EXTEND recreates a deleted lease",
             REDIS + "lease_extend.lua",
             Worlds.LEASE,
             "if lease().owner ~= owner then",
@@ -245,7 +245,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "            false;"),
         of(
             "no-drift",
-            "a lease is taken for valid to its very end, as if all clocks went alike",
+            "a lease's validity has no margin for clock drift",
             "paddock-redis/src/main/java/dev/paddock/redis/RedisLeaseStore.java",
             Worlds.LEASE,
             "return leaseMillis - (leaseMillis + 99) / 100 - 2;",
@@ -266,7 +266,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "if false then"),
         of(
             "amnesia-votes",
-            "a server that has forgotten its leases votes at once",
+            "a server that has lost its leases votes immediately",
             REDIS + "redlock_common.lua",
             Worlds.REDLOCK,
             "if run == '' or epoch[1] ~= run or not epoch[2] then",
@@ -294,14 +294,14 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "false"),
         of(
             "contender-taken-for-holder",
-            "with a server down, any other owner counts as the holder without a second look",
+            "with a server down, any other owner counts as the holder without a second check",
             "paddock-redis/src/main/java/dev/paddock/redis/RedlockSplit.java",
             Worlds.REDLOCK,
             "error == null && owner.equals(reply.lease().owner())",
             "true"),
         of(
             "fence-ignored",
-            "the register takes a write under an older token",
+            "the register accepts a write with an older token",
             REDIS + "fenced_write.lua",
             Worlds.LEASE,
             "if last and (token < last or",
@@ -323,7 +323,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "served.add(call);"),
         of(
             "answered-before-removal",
-            "a flight answers its callers while it can still be joined",
+            "a load answers its callers while it can still be joined",
             ENGINE + "load/Settlement.java",
             Worlds.CACHE,
             "    flight.finish();\n    for (Call<K, V> call : served)",
@@ -331,21 +331,21 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
                 + "    for (Call<K, V> call : served)"),
         of(
             "push-without-poll",
-            "waiters rely on the hint, which may be lost",
+            "waiters rely on the notification, which may be lost",
             ENGINE + "load/HolderWatch.java",
             Worlds.CACHE,
             "Math.min(delay, takeover));",
             "Long.MAX_VALUE >> 1);"),
         of(
             "waits-without-limit",
-            "maxWait is not kept",
+            "maxWait is ignored",
             ENGINE + "load/Callers.java",
             Worlds.CACHE,
             "() -> expire(call), left);",
             "() -> {}, left);"),
         of(
             "judged-by-the-end",
-            "barriers are compared with the end of a load, not with its begin",
+            "invalidation timestamps are compared with the end of a load instead of its start",
             ENGINE + "load/LoadAttempt.java",
             Worlds.TAGS,
             "Origin(startMillis, startNanos,",
@@ -353,14 +353,14 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
                 + " cache.engine().env().nanoTime(),"),
         of(
             "unknown-barrier-passes",
-            "a barrier that is not known well enough lets values pass",
+            "a value is served although its tag's invalidation timestamp is unknown",
             ENGINE + "entry/Barriers.java",
             Worlds.TAGS,
             "    if (unknown) {\n",
             "    if (false) {\n"),
         of(
             "late-callers-past-barrier",
-            "a caller that came during a load gets its value, whatever was tagged meanwhile",
+            "a caller that came during a load gets its value, despite a tag invalidation",
             ENGINE + "load/Settlement.java",
             Worlds.TAGS,
             " && load.mayShare(request)",
@@ -423,7 +423,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "false"),
         of(
             "near-despite-changes",
-            "what is kept near stays although the key was changed",
+            "the near cache keeps a value after its key has changed",
             ENGINE + "entry/NearCache.java",
             Worlds.TAGS,
             "if (near.stamp != stamp(near.stripe)) {",

@@ -59,6 +59,6 @@ final class MutationsTest {
     assertThatThrownBy(() -> stale.mutated(HOME))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("stale")
-        .hasMessageContaining("nowhere");
+        .hasMessageContaining("no match");
   }
 }
