@@ -114,7 +114,7 @@ final class CachePlans {
     return Stream.concat(Stream.of(kinds), Stream.of(more)).toArray(Kind[]::new);
   }
 
-  static Plan generate(Worlds kind, boolean tagged, int processes, SplittableRandom random) {
+  static Plan generate(WorldType kind, boolean tagged, int processes, SplittableRandom random) {
     Kind[] operations =
         switch (kind) {
           case BULK, OPTIONS -> BULK_OPERATIONS;
@@ -124,7 +124,7 @@ final class CachePlans {
           default -> OPERATIONS;
         };
     Plan plan = Plan.generate(random, operations, tagged ? TAG_FAULTS : FAULTS, processes, 1);
-    if (kind != Worlds.MIXED || random.nextInt(4) > 0) {
+    if (kind != WorldType.MIXED || random.nextInt(4) > 0) {
       return plan;
     }
     // An idle period of about the default TTL, so that values expire with default settings too.

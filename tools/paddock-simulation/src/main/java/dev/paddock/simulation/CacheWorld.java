@@ -61,10 +61,10 @@ final class CacheWorld extends World {
     server.redis.setObserver(new RequestChecker());
   }
 
-  static World of(Worlds kind, long seed, UnaryOperator<Plan> planFilter, boolean traced) {
+  static World of(WorldType kind, long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomChoices choices = new RandomChoices(kind, random.split());
-    CacheSettings settings = new CacheSettings(choices, kind == Worlds.ADOPTED);
+    CacheSettings settings = new CacheSettings(choices, kind == WorldType.ADOPTED);
     Plan plan = CachePlans.generate(kind, settings.tagged, PROCESSES, random.split());
     return new CacheWorld(seed, planFilter.apply(plan), random, traced, choices, settings);
   }

@@ -18,7 +18,7 @@ final class ClaimMutations {
   private ClaimMutations() {}
 
   private static Mutation of(String name, String what, String file, String... fromAndTo) {
-    return Mutation.of(name, what, file, Worlds.CLAIMS, fromAndTo);
+    return Mutation.of(name, what, file, WorldType.CLAIMS, fromAndTo);
   }
 
   static List<Mutation> all() {

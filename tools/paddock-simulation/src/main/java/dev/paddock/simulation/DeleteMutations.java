@@ -18,7 +18,7 @@ final class DeleteMutations {
   private DeleteMutations() {}
 
   private static Mutation of(String name, String what, String file, String... fromAndTo) {
-    return Mutation.of(name, what, file, Worlds.DELETES, fromAndTo);
+    return Mutation.of(name, what, file, WorldType.DELETES, fromAndTo);
   }
 
   static List<Mutation> all() {

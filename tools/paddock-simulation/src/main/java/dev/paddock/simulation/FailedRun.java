@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** A run that violated an invariant. {@code keep} lists its steps, or is null for all of them. */
-record FailedRun(Worlds world, long seed, @Nullable Set<Integer> keep, Violation violation) {
+record FailedRun(WorldType world, long seed, @Nullable Set<Integer> keep, Violation violation) {
   /** Returns the table row that adds this run to {@code SimulationTest} as a regression case. */
   String testRow() {
     return "\"%s, %s, %s, WHAT HAPPENS\",".formatted(world, seed, world.fingerprint(seed));

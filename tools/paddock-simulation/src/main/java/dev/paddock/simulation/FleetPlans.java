@@ -51,15 +51,15 @@ final class FleetPlans {
   private FleetPlans() {}
 
   /** Generates a plan. Half of the plans contain only the faults that are specific to the world. */
-  static Plan generate(Worlds kind, SplittableRandom random) {
-    if (kind == Worlds.CLAIMS) {
+  static Plan generate(WorldType kind, SplittableRandom random) {
+    if (kind == WorldType.CLAIMS) {
       return generateClaims(random);
     }
     Kind[] faults = random.nextBoolean() ? CachePlans.TAG_FAULTS : new Kind[0];
     Plan plan =
         Plan.generate(
             random,
-            kind == Worlds.OUTBOX || kind == Worlds.CHANGES ? TRANSACTIONS : READS_AND_WRITES,
+            kind == WorldType.OUTBOX || kind == WorldType.CHANGES ? TRANSACTIONS : READS_AND_WRITES,
             faults,
             FleetWorld.PROCESSES,
             1);

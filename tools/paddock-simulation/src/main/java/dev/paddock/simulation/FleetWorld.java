@@ -40,13 +40,13 @@ abstract class FleetWorld extends World {
       SplittableRandom random,
       RandomChoices choices,
       CacheSettings settings) {
-    static Setup generate(Worlds kind, long seed, UnaryOperator<Plan> planFilter) {
+    static Setup generate(WorldType kind, long seed, UnaryOperator<Plan> planFilter) {
       SplittableRandom random = new SplittableRandom(seed);
       RandomChoices choices = new RandomChoices(kind, random.split());
       CacheSettings settings =
           new CacheSettings(
               choices,
-              kind == Worlds.CLAIMS || (kind != Worlds.EVICTION && random.nextInt(6) == 0));
+              kind == WorldType.CLAIMS || (kind != WorldType.EVICTION && random.nextInt(6) == 0));
       return new Setup(
           seed,
           planFilter.apply(FleetPlans.generate(kind, random.split())),

@@ -19,7 +19,7 @@ public final class MutantRun {
   public static List<String> run(List<String> worlds, long first, long count, int threads) {
     Simulator simulator =
         new Simulator(
-            Stream.of(Worlds.values()).filter(kind -> worlds.contains(kind.name())).toList());
+            Stream.of(WorldType.values()).filter(kind -> worlds.contains(kind.name())).toList());
     simulator.run(first, count, threads, () -> false);
     if (simulator.failures().isEmpty()) {
       return List.of();

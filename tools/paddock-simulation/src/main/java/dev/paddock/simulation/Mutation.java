@@ -14,11 +14,12 @@ import java.util.stream.Stream;
 /**
  * A deliberate bug that the simulation must detect. It is applied to a copy of a source file.
  *
- * @param what a description of the bug
+ * @param description a description of the bug
  * @param file the source file, relative to the repository's root
  * @param worlds the worlds in which to look for the bug
  */
-record Mutation(String name, String what, String file, List<Edit> edits, List<Worlds> worlds) {
+record Mutation(
+    String name, String description, String file, List<Edit> edits, List<WorldType> worlds) {
   static final String REDIS = "paddock-redis/src/main/resources/dev/paddock/redis/";
   static final String ENGINE = "paddock-core/src/main/java/dev/paddock/internal/";
 
@@ -26,7 +27,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
   record Edit(String from, String to) {}
 
   /** Returns the changed source. */
-  String mutated(Path home) throws IOException {
+  String mutatedSource(Path home) throws IOException {
     String text = Files.readString(home.resolve(file));
     for (Edit edit : edits) {
       int at = text.indexOf(edit.from());
@@ -58,12 +59,13 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
         : path.substring("java/".length(), path.length() - ".java".length()).replace('/', '.');
   }
 
-  static Mutation of(String name, String what, String file, Worlds world, String... fromAndTo) {
+  static Mutation of(
+      String name, String description, String file, WorldType world, String... fromAndTo) {
     List<Edit> edits = new ArrayList<>();
     for (int i = 0; i < fromAndTo.length; i += 2) {
       edits.add(new Edit(fromAndTo[i], fromAndTo[i + 1]));
     }
-    return new Mutation(name, what, file, List.copyOf(edits), List.of(world));
+    return new Mutation(name, description, file, List.copyOf(edits), List.of(world));
   }
 
   static List<Mutation> all() {
@@ -85,70 +87,70 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "release-by-anybody",
             "RELEASE frees the lease of whoever has it",
             REDIS + "release.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if not owns(record, owner) then",
             "if false then"),
         of(
             "release-deletes-awaited",
             "RELEASE deletes a record although a process waits for its notification",
             REDIS + "release.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "sub(text, HOLD_OFF.first, AWAITED.last) == '0000000000000000 0'",
             "sub(text, HOLD_OFF.first, HOLD_OFF.last) == '0000000000000000'"),
         of(
             "release-deletes-second-grant",
             "RELEASE deletes a record that an earlier load still needs for its fill",
             REDIS + "release.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             " and sub(text, SEQ.first, SEQ.last) == '0000000001'",
             ""),
         of(
             "lease-release-by-anybody",
             "LEASE_RELEASE deletes without checking the owner",
             REDIS + "lease_release.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "if holder[1] ~= ARGV[1] then",
             "if false then"),
         of(
             "fill-without-epoch",
             "FILL ignores an invalidation during the load",
             REDIS + "fill.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if epoch == NO_EPOCH or record.epoch ~= epoch then",
             "if epoch == NO_EPOCH then"),
         of(
             "fill-by-owner-only",
             "FILL refuses a load that was slower than its lease",
             REDIS + "fill.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if epoch == NO_EPOCH or record.epoch ~= epoch then",
             "if epoch == NO_EPOCH or record.epoch ~= epoch or not mine then"),
         of(
             "fill-of-any-seq",
             "FILL replaces the value of a later lease",
             REDIS + "fill.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if v.seq > seq then",
             "if false then"),
         of(
             "invalidate-keeps-lease",
             "INVALIDATE removes the value and leaves the lease",
             REDIS + "invalidate.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "write('DEL', L)",
             ""),
         of(
             "put-keeps-lease",
             "PUT stores and leaves the lease, so that an older load is stored over it",
             REDIS + "put.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "write('DEL', L)",
             ""),
         of(
             "replayed-epoch",
             "a request that arrives twice brings back the epoch that an invalidation has ended",
             REDIS + "get_or_acquire.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "sub(grant, EPOCH.first + 8, EPOCH.last)\n"
                 + "  .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)",
             "sub(grant, EPOCH.first, EPOCH.last)"),
@@ -156,42 +158,42 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "hold-off-ignored",
             "a load is granted in the pause after an invalidation",
             REDIS + "get_or_acquire.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if record.hold_off > now then",
             "if false then"),
         of(
             "cool-down-ignored",
             "a load is granted in the pause after a failure",
             REDIS + "get_or_acquire.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if record.live and not takes_over then",
             "if record.live and not takes_over and record.owner ~= NOBODY then"),
         of(
             "degraded-without-limit",
             "whoever asks gets a degraded load",
             REDIS + "get_or_acquire.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "if record.degraded == NOBODY and seq < SEQ_MAX then",
             "if seq < SEQ_MAX then"),
         of(
             "live-lease-ignored",
             "a lease that is held is granted again",
             REDIS + "rules.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "live = epoch ~= NO_EPOCH and left > 0 and left <= granted + 0,",
             "live = epoch ~= NO_EPOCH and left > 20 and left <= granted + 0,"),
         of(
             "lease-without-ttl",
             "the lease record of a crashed holder stays for ever",
             REDIS + "get_or_acquire.lua",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "'PX', grace)\n  if not failed(reply) then",
             "'KEEPTTL')\n  if not failed(reply) then"),
         of(
             "extend-makes-anew",
             "LEASE_EXTEND recreates a deleted lease",
             REDIS + "lease_extend.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "if lease().owner ~= owner then",
             "if lease().owner == '' then write('HSET', L, 'o', owner, 'g', ZEROS, 'q', '') elseif"
                 + " lease().owner ~= owner then"),
@@ -199,14 +201,14 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "token-as-number",
             "the fencing token passes through a Lua number",
             REDIS + "lease_acquire.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "local granted = '000' .. time_micros",
             "local granted = '000' .. string.format('%.14g', time_micros + 0)"),
         of(
             "token-from-nothing",
             "a lost counter starts at one again",
             REDIS + "lease_acquire.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "if not last or (type(last) == 'string'",
             "if (type(last) == 'string'",
             "if not granted or granted < least then",
@@ -215,28 +217,28 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "token-below-the-seen",
             "a token may be lower than one that its client has seen",
             REDIS + "lease_acquire.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "ARGV[9] or ''",
             "''"),
         of(
             "hold-ends-early",
             "a minimum hold is kept for half of its time",
             ENGINE + "lease/HeldLease.java",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             "now + delayNanos,",
             "now + delayNanos / 2,"),
         of(
             "hold-ends-unnoticed",
             "waiters are not notified when a minimum hold shortens the lease",
             REDIS + "lease_expire.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "if shortens and held.awaited then",
             "if false then"),
         of(
             "counted-from-the-reply",
             "a lease's validity is counted from the reply, not from before the request",
             ENGINE + "lease/LeaseEngine.java",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "                  reply.token(),\n                  sentNanos,\n                  sentWallMillis,",
             "                  reply.token(),\n                  env.nanoTime(),\n"
                 + "                  env.wallMillis(),",
@@ -247,70 +249,70 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "no-drift",
             "a lease's validity has no margin for clock drift",
             "paddock-redis/src/main/java/dev/paddock/redis/RedisLeaseStore.java",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "return leaseMillis - (leaseMillis + 99) / 100 - 2;",
             "return leaseMillis;"),
         of(
             "loss-told-late",
             "a holder is told of the loss after the validity has ended",
             ENGINE + "lease/HeldLease.java",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "this::onLossTimer, leftNanos() - marginNanos);",
             "this::onLossTimer, leftNanos() + marginNanos);"),
         of(
             "unconditional-commit",
             "COMMIT writes the token although another holds the lease there by now",
             REDIS + "redlock_commit.lua",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             "if held.owner ~= owner then",
             "if false then"),
         of(
             "amnesia-votes",
             "a server that has lost its leases votes immediately",
             REDIS + "redlock_common.lua",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             "if run == '' or epoch[1] ~= run or not epoch[2] then",
             "if false then"),
         of(
             "restored-copy-counts",
             "a restored copy counts although it may have replaced a contender's forgotten vote",
             REDIS + "redlock_restore.lua",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             ", 'r', '1')",
             ")"),
         of(
             "minority-wins",
             "one server fewer than a majority is enough",
             "paddock-redis/src/main/java/dev/paddock/redis/RedlockGroup.java",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             "return servers.size() / 2 + 1;",
             "return servers.size() / 2;"),
         of(
             "split-vote-refuses",
             "contenders that split the vote are all told that the lock is held",
             ENGINE + "lease/LeaseEngine.java",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             "reply != null && reply.contested()",
             "false"),
         of(
             "contender-taken-for-holder",
             "with a server down, any other owner counts as the holder without a second check",
             "paddock-redis/src/main/java/dev/paddock/redis/RedlockSplit.java",
-            Worlds.REDLOCK,
+            WorldType.REDLOCK,
             "error == null && owner.equals(reply.lease().owner())",
             "true"),
         of(
             "fence-ignored",
             "the register accepts a write with an older token",
             REDIS + "fenced_write.lua",
-            Worlds.LEASE,
+            WorldType.LEASE,
             "if last and (token < last or",
             "if last and (false or"),
         of(
             "joins-a-read-under-way",
             "a caller shares a GET that was sent before its call",
             ENGINE + "cache/ReadCoalescer.java",
-            Worlds.REPLAY,
+            WorldType.REPLAY,
             "          Call<K, V> more = error != null && gateway.isOverdue(sentNanos)"
                 + " ? slot.take() : null;",
             "          Call<K, V> more = slot.take();"),
@@ -318,14 +320,14 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "late-callers-served",
             "a caller that came during a load gets its value, whatever happened meanwhile",
             ENGINE + "load/Settlement.java",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "(shares ? served : again).add(call);",
             "served.add(call);"),
         of(
             "answered-before-removal",
             "a load answers its callers while it can still be joined",
             ENGINE + "load/Settlement.java",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "    flight.finish();\n    for (Call<K, V> call : served)",
             "    table.cache.engine().schedule(() -> parts.serial().execute(flight::finish), 1_000_000L);\n"
                 + "    for (Call<K, V> call : served)"),
@@ -333,21 +335,21 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "push-without-poll",
             "waiters rely on the notification, which may be lost",
             ENGINE + "load/HolderWatch.java",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "Math.min(delay, takeover));",
             "Long.MAX_VALUE >> 1);"),
         of(
             "waits-without-limit",
             "maxWait is ignored",
             ENGINE + "load/Callers.java",
-            Worlds.CACHE,
+            WorldType.CACHE,
             "() -> expire(call), left);",
             "() -> {}, left);"),
         of(
             "judged-by-the-end",
             "invalidation timestamps are compared with the end of a load instead of its start",
             ENGINE + "load/LoadAttempt.java",
-            Worlds.TAGS,
+            WorldType.TAGS,
             "Origin(startMillis, startNanos,",
             "Origin(cache.engine().gateway().store().earliestMillis(key),"
                 + " cache.engine().env().nanoTime(),"),
@@ -355,77 +357,77 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "unknown-barrier-passes",
             "a value is served although its tag's invalidation timestamp is unknown",
             ENGINE + "entry/Barriers.java",
-            Worlds.TAGS,
+            WorldType.TAGS,
             "    if (unknown) {\n",
             "    if (false) {\n"),
         of(
             "late-callers-past-barrier",
             "a caller that came during a load gets its value, despite a tag invalidation",
             ENGINE + "load/Settlement.java",
-            Worlds.TAGS,
+            WorldType.TAGS,
             " && load.mayShare(request)",
             ""),
         of(
             "adopted-without-epoch",
             "an adopted value is stored although it was evicted in mid-load",
             REDIS + "adopted_fill.lua",
-            Worlds.ADOPTED,
+            WorldType.ADOPTED,
             "if epoch == NO_EPOCH or record.epoch ~= epoch or",
             "if record.absent or"),
         of(
             "adopted-overwrites-put",
             "a fill replaces what an instance without Paddock wrote in mid-load",
             REDIS + "adopted_fill.lua",
-            Worlds.ADOPTED,
+            WorldType.ADOPTED,
             "elseif found then",
             "elseif false then"),
         of(
             "outage-keeps-invalidated",
             "a load that Redis could not store is kept locally despite an invalidation",
             ENGINE + "entry/LocalState.java",
-            Worlds.MIXED,
+            WorldType.MIXED,
             "if (stamp == stamp(key))",
             "if (true)"),
         of(
             "refresh-drops-call-ttl",
             "a background refresh ignores the TTL of the call that started it",
             ENGINE + "load/LoadAttempt.java",
-            Worlds.MIXED,
+            WorldType.MIXED,
             "if (own == null && run().value() != null)",
             "if (own == null && run().value() != null && (leader != null || cache.loadsOnExecutor()))"),
         of(
             "refresh-drops-tags",
             "a refresh stores the value without the tags that it had",
             ENGINE + "load/LoadAttempt.java",
-            Worlds.MIXED,
+            WorldType.MIXED,
             "replaced, inherit)",
             "null, inherit)"),
         of(
             "refresh-unchecked",
             "a refresh returns a stale value without checking its tags and schema version",
             ENGINE + "load/Acquisition.java",
-            Worlds.MIXED,
+            WorldType.MIXED,
             "toRefresh && call.canUse(cache.policy(), entry)",
             "toRefresh"),
         of(
             "stale-checked-twice",
             "a call rejects its stale value once its tag check has aged",
             ENGINE + "load/Call.java",
-            Worlds.MIXED,
+            WorldType.MIXED,
             "startNanos, hasPassed(entry))",
             "startNanos, false)"),
         of(
             "deleted-row-stays",
             "a reload that finds nothing leaves the old value",
             ENGINE + "load/LoadAttempt.java",
-            Worlds.MIXED,
+            WorldType.MIXED,
             "replaced != null && obsolete",
             "false"),
         of(
             "near-despite-changes",
             "the near cache keeps a value after its key has changed",
             ENGINE + "entry/NearCache.java",
-            Worlds.TAGS,
+            WorldType.TAGS,
             "if (near.stamp != stamp(near.stripe)) {",
             "if (false) {"));
   }

@@ -64,7 +64,7 @@ final class MutationTable {
             row.caught().isEmpty() ? "NONE" : row.caught().get(0),
             row.caught().isEmpty() ? MAX_RUNS : row.caught().get(2),
             row.caught().isEmpty() ? "" : row.caught().get(1),
-            mutation.what());
+            mutation.description());
         out.flush();
       }
     }
@@ -82,7 +82,7 @@ final class MutationTable {
   }
 
   List<String> caught(Mutation mutation, int threads) throws Exception {
-    MutantLoader loader = MutantLoader.of(mutation, mutation.mutated(home));
+    MutantLoader loader = MutantLoader.of(mutation, mutation.mutatedSource(home));
     Class<?> inside = loader.loadClass(MutantRun.class.getName());
     Object result =
         inside

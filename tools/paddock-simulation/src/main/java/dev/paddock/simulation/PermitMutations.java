@@ -16,7 +16,7 @@ final class PermitMutations {
   private PermitMutations() {}
 
   private static Mutation of(String name, String what, String file, String... fromAndTo) {
-    return Mutation.of(name, what, file, Worlds.PERMITS, fromAndTo);
+    return Mutation.of(name, what, file, WorldType.PERMITS, fromAndTo);
   }
 
   static List<Mutation> all() {

@@ -73,34 +73,35 @@ final class RandomChoices {
   private final double defaultChance;
 
   /** Sets the probabilities. Four worlds focus on a few options, and the others may set any. */
-  RandomChoices(Worlds kind, SplittableRandom random) {
+  RandomChoices(WorldType kind, SplittableRandom random) {
     this.random = random;
-    boolean any = !Set.of(Worlds.CACHE, Worlds.BULK, Worlds.OPTIONS, Worlds.TAGS).contains(kind);
+    boolean any =
+        !Set.of(WorldType.CACHE, WorldType.BULK, WorldType.OPTIONS, WorldType.TAGS).contains(kind);
     defaultChance =
-        any && kind != Worlds.TRAFFIC && kind != Worlds.CHANGES
+        any && kind != WorldType.TRAFFIC && kind != WorldType.CHANGES
             ? DEFAULT_CHANCES[random.nextInt(DEFAULT_CHANCES.length)]
             : 0;
     if (!any) {
       chances.putAll(SHORT_TIMES);
     }
-    if (kind == Worlds.LIMIT) {
+    if (kind == WorldType.LIMIT) {
       // LimitWorld configures its own load limit.
       chances.put("CacheBuilder.loadLimit", 0.0);
-    } else if (kind == Worlds.TRAFFIC) {
+    } else if (kind == WorldType.TRAFFIC) {
       chances.put("Builder.commandTimeout", 0.5);
-    } else if (kind == Worlds.OPTIONS) {
+    } else if (kind == WorldType.OPTIONS) {
       chances.putAll(LOAD_OPTIONS);
-    } else if (kind == Worlds.TAGS) {
+    } else if (kind == WorldType.TAGS) {
       chances.putAll(TAG_OPTIONS);
-    } else if (kind == Worlds.EVICTION) {
+    } else if (kind == WorldType.EVICTION) {
       chances.put("CacheBuilder.tagLag", 1.0);
-    } else if (kind == Worlds.REPLAY) {
+    } else if (kind == WorldType.REPLAY) {
       chances.put("CacheBuilder.tagLag", 0.5);
       chances.put("CacheBuilder.maxQueuedInvalidations", 0.5);
-    } else if (kind == Worlds.CHANGES) {
+    } else if (kind == WorldType.CHANGES) {
       chances.put("CacheBuilder.tagLag", 0.5);
       chances.put("Builder.commandTimeout", 0.5);
-    } else if (kind == Worlds.OUTBOX) {
+    } else if (kind == WorldType.OUTBOX) {
       chances.put("CacheBuilder.tagLag", 0.5);
     }
   }

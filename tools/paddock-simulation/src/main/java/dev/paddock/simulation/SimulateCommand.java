@@ -144,7 +144,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    List<Worlds> kinds = kinds();
+    List<WorldType> kinds = kinds();
     if (threads < 1) {
       throw usageError("--threads must be at least 1, is " + threads);
     }
@@ -177,21 +177,21 @@ public final class SimulateCommand implements Callable<Integer> {
     return search(kinds);
   }
 
-  private List<Worlds> kinds() {
+  private List<WorldType> kinds() {
     if (world == null) {
-      return List.of(Worlds.values());
+      return List.of(WorldType.values());
     }
-    for (Worlds kind : Worlds.values()) {
+    for (WorldType kind : WorldType.values()) {
       if (kind.label().equals(world)) {
         return List.of(kind);
       }
     }
     throw usageError(
-        "unknown world \"" + world + "\"; choose from " + String.join(", ", Worlds.names()));
+        "unknown world \"" + world + "\"; choose from " + String.join(", ", WorldType.names()));
   }
 
-  private int replay(List<Worlds> kinds, long seed) {
-    Worlds kind = new Simulator(kinds).kindOf(seed);
+  private int replay(List<WorldType> kinds, long seed) {
+    WorldType kind = new Simulator(kinds).kindOf(seed);
     checkKeep(kind, seed);
     World run = Simulator.run(kind, seed, keep, !json);
     Violation violation = run.violation();
@@ -227,7 +227,7 @@ public final class SimulateCommand implements Callable<Integer> {
     return violation == null ? 0 : 1;
   }
 
-  private void checkKeep(Worlds kind, long seed) {
+  private void checkKeep(WorldType kind, long seed) {
     if (keep == null) {
       return;
     }
@@ -240,7 +240,7 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  private int search(List<Worlds> kinds) {
+  private int search(List<WorldType> kinds) {
     if (seeds != null && seeds < 1) {
       throw usageError("--seeds must be at least 1, is " + seeds);
     }
@@ -258,7 +258,7 @@ public final class SimulateCommand implements Callable<Integer> {
       out()
           .println(
               "Worlds of "
-                  + kinds.stream().map(Worlds::label).collect(Collectors.joining(", "))
+                  + kinds.stream().map(WorldType::label).collect(Collectors.joining(", "))
                   + " from seed "
                   + from
                   + " on, "
@@ -275,7 +275,7 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  private int search(List<Worlds> kinds, long from, Progress progress) {
+  private int search(List<WorldType> kinds, long from, Progress progress) {
     Simulator simulator = new Simulator(kinds);
     simulator.run(
         from,

@@ -28,18 +28,18 @@ final class Simulator {
     ENGINE_LOG.setLevel(Level.OFF);
   }
 
-  private final List<Worlds> kinds;
+  private final List<WorldType> kinds;
   private final ReentrantLock lock = new ReentrantLock();
   private final List<FailedRun> found = new ArrayList<>();
   private final Map<Kind, Long> faultCounts = new EnumMap<>(Kind.class);
   private final TrafficReport traffic = new TrafficReport();
   private final AtomicLong runCount = new AtomicLong();
 
-  Simulator(List<Worlds> kinds) {
+  Simulator(List<WorldType> kinds) {
     this.kinds = List.copyOf(kinds);
   }
 
-  static World run(Worlds kind, long seed, @Nullable Set<Integer> keep, boolean traced) {
+  static World run(WorldType kind, long seed, @Nullable Set<Integer> keep, boolean traced) {
     return run(kind.create(seed, plan -> keep == null ? plan : plan.keep(keep), traced));
   }
 
@@ -49,7 +49,7 @@ final class Simulator {
   }
 
   /** Returns the world for a seed. Consecutive seeds cycle through the selected worlds. */
-  Worlds kindOf(long seed) {
+  WorldType kindOf(long seed) {
     return kinds.get((int) Math.floorMod(seed, (long) kinds.size()));
   }
 
@@ -94,7 +94,7 @@ final class Simulator {
         break;
       }
       long seed = first + index;
-      Worlds kind = kindOf(seed);
+      WorldType kind = kindOf(seed);
       World world = run(kind, seed, null, false);
       runCount.incrementAndGet();
       world.faultCounts.forEach((fault, times) -> own.merge(fault, times, Long::sum));

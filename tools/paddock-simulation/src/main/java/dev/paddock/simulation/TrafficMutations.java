@@ -16,7 +16,7 @@ final class TrafficMutations {
   private TrafficMutations() {}
 
   private static Mutation of(String name, String what, String file, String... fromAndTo) {
-    return Mutation.of(name, what, file, Worlds.TRAFFIC, fromAndTo);
+    return Mutation.of(name, what, file, WorldType.TRAFFIC, fromAndTo);
   }
 
   static List<Mutation> all() {

@@ -102,10 +102,10 @@ final class TrafficShape {
     transactionalThirds = 0;
   }
 
-  TrafficShape(Worlds kind, SplittableRandom random) {
+  TrafficShape(WorldType kind, SplittableRandom random) {
     incident = null;
-    updates = kind == Worlds.UPDATES;
-    boolean deletes = kind == Worlds.DELETES || updates;
+    updates = kind == WorldType.UPDATES;
+    boolean deletes = kind == WorldType.DELETES || updates;
     ordinary = deletes && random.nextBoolean();
     boolean unusualDeletes = deletes && !ordinary;
     confirmLoads = unusualDeletes ? pick(random, SETTINGS) : ConfirmLoads.AUTO;

@@ -57,7 +57,7 @@ final class TrafficWorld extends FleetWorld {
   /** Whether each process has run the method before. A limit without a queue can prevent that. */
   boolean isWarm;
 
-  private final Worlds kind;
+  private final WorldType kind;
   private final Map<String, TrafficApp> apps = new HashMap<>();
   private final Map<String, HedgeRules> hedges = new HashMap<>();
   private final Map<String, ReceiptRules> receipts = new HashMap<>();
@@ -67,9 +67,13 @@ final class TrafficWorld extends FleetWorld {
 
   /** Creates a run. The load limit has its own random stream, so it does not change the traffic. */
   static TrafficWorld of(
-      Worlds kind, long seed, UnaryOperator<Plan> planFilter, boolean traced, boolean isControl) {
+      WorldType kind,
+      long seed,
+      UnaryOperator<Plan> planFilter,
+      boolean traced,
+      boolean isControl) {
     SplittableRandom own = new SplittableRandom(~seed);
-    TrafficLimit limit = kind == Worlds.PERMITS ? TrafficLimit.generate(own) : null;
+    TrafficLimit limit = kind == WorldType.PERMITS ? TrafficLimit.generate(own) : null;
     Incident incident = limit != null && own.nextBoolean() ? Incident.generate(own, limit) : null;
     if (limit != null && incident != null && !incident.hasSlowKeys()) {
       limit = limit.sharedBy(TrafficShape.pick(own, List.of(1, 1, 1, 3, 12)));
@@ -79,11 +83,11 @@ final class TrafficWorld extends FleetWorld {
 
   /** Creates a run of a given incident. The seed decides only when and where its calls arrive. */
   static TrafficWorld of(long seed, Incident incident, @Nullable TrafficLimit limit) {
-    return of(Worlds.PERMITS, seed, incident, limit, whole -> whole, false, false);
+    return of(WorldType.PERMITS, seed, incident, limit, whole -> whole, false, false);
   }
 
   private static TrafficWorld of(
-      Worlds kind,
+      WorldType kind,
       long seed,
       @Nullable Incident incident,
       @Nullable TrafficLimit limit,
@@ -91,7 +95,7 @@ final class TrafficWorld extends FleetWorld {
       boolean traced,
       boolean isControl) {
     SplittableRandom random = new SplittableRandom(seed);
-    RandomChoices choices = new RandomChoices(Worlds.TRAFFIC, random.split());
+    RandomChoices choices = new RandomChoices(WorldType.TRAFFIC, random.split());
     TrafficShape shape =
         incident == null ? new TrafficShape(kind, random.split()) : new TrafficShape(incident);
     SplittableRandom steps = random.split();
@@ -101,12 +105,12 @@ final class TrafficWorld extends FleetWorld {
     return new TrafficWorld(kind, setup, shape, limit, traced, isControl);
   }
 
-  private static boolean hasSaves(Worlds kind) {
-    return kind == Worlds.DELETES || kind == Worlds.UPDATES;
+  private static boolean hasSaves(WorldType kind) {
+    return kind == WorldType.DELETES || kind == WorldType.UPDATES;
   }
 
   private TrafficWorld(
-      Worlds kind,
+      WorldType kind,
       Setup setup,
       TrafficShape shape,
       @Nullable TrafficLimit limit,

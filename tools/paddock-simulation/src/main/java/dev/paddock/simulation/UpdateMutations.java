@@ -17,7 +17,7 @@ final class UpdateMutations {
   private UpdateMutations() {}
 
   private static Mutation of(String name, String what, String file, String... fromAndTo) {
-    return Mutation.of(name, what, file, Worlds.UPDATES, fromAndTo);
+    return Mutation.of(name, what, file, WorldType.UPDATES, fromAndTo);
   }
 
   static List<Mutation> all() {

@@ -8,7 +8,7 @@
  * clocks, and replays the same run as long as the code is unchanged. The checks share no logic with
  * the product.
  *
- * <p>{@code Worlds} lists the scenarios, {@code Kind} the operations and faults, and {@code
+ * <p>{@code WorldType} lists the scenarios, {@code Kind} the operations and faults, and {@code
  * Invariant} the properties that must hold. Each run is a {@code World} that follows a {@code
  * Plan}. These classes state the workloads, and the exact rules with their tolerances:
  *

@@ -29,7 +29,7 @@ final class MutationsTest {
   @ParameterizedTest
   @MethodSource("mutations")
   void mutation_stillAppliesToItsSource(Mutation mutation) throws Exception {
-    assertThat(mutation.mutated(HOME))
+    assertThat(mutation.mutatedSource(HOME))
         .isNotEqualTo(Files.readString(HOME.resolve(mutation.file())));
   }
 
@@ -42,7 +42,9 @@ final class MutationsTest {
         new MutationTable(HOME, new PrintWriter(System.out, true, UTF_8), false)
             .caught(mutation, Runtime.getRuntime().availableProcessors());
     assertThat(caught)
-        .as("%s: %s, within %s worlds", mutation.name(), mutation.what(), MutationTable.MAX_RUNS)
+        .as(
+            "%s: %s, within %s worlds",
+            mutation.name(), mutation.description(), MutationTable.MAX_RUNS)
         .isNotEmpty();
     assertThat(Invariant.values()).extracting(Enum::name).contains(caught.get(0));
   }
@@ -55,8 +57,8 @@ final class MutationsTest {
             "nothing",
             "paddock-redis/src/main/resources/dev/paddock/redis/fill.lua",
             List.of(new Mutation.Edit("no such line", "")),
-            List.of(Worlds.CACHE));
-    assertThatThrownBy(() -> stale.mutated(HOME))
+            List.of(WorldType.CACHE));
+    assertThatThrownBy(() -> stale.mutatedSource(HOME))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("stale")
         .hasMessageContaining("no match");

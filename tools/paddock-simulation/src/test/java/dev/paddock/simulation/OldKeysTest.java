@@ -27,8 +27,8 @@ final class OldKeysTest {
   @BeforeAll
   static void simulate() {
     for (long seed = 1; seed <= SEEDS; seed++) {
-      if (TrafficWorld.of(Worlds.DELETES, seed, plan -> plan, false, false).shape.ordinary) {
-        TrafficWorld run = (TrafficWorld) Simulator.run(Worlds.DELETES, seed, null, false);
+      if (TrafficWorld.of(WorldType.DELETES, seed, plan -> plan, false, false).shape.ordinary) {
+        TrafficWorld run = (TrafficWorld) Simulator.run(WorldType.DELETES, seed, null, false);
         assertThat(run.violation()).as("seed %s", seed).isNull();
         report.add(run, run.control());
       }

@@ -67,7 +67,7 @@ final class OptionCoverageTest {
   @BeforeAll
   static void simulate() {
     for (int seed = 1; seed <= RUNS; seed++) {
-      CacheWorld world = (CacheWorld) Simulator.run(Worlds.MIXED, seed, null, false);
+      CacheWorld world = (CacheWorld) Simulator.run(WorldType.MIXED, seed, null, false);
       assertThat(world.violation()).as("seed %s", seed).isNull();
       used.addAll(world.choices.used());
       configurations.add(world.config());

@@ -23,7 +23,7 @@ final class SimulationTest {
   private static final int LONG_RUN = 6_000;
 
   /** Runs with many keys take longer, so they get fewer seeds. */
-  private static int cost(Worlds kind) {
+  private static int cost(WorldType kind) {
     return switch (kind) {
       case PERMITS -> 7;
       case LIMIT, DELETES, UPDATES -> 5;
@@ -33,7 +33,7 @@ final class SimulationTest {
     };
   }
 
-  private static void run(List<Worlds> kinds, long first, long count, long seconds) {
+  private static void run(List<WorldType> kinds, long first, long count, long seconds) {
     Simulator simulator = new Simulator(kinds);
     long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
     simulator.run(
@@ -49,16 +49,16 @@ final class SimulationTest {
 
   @Tag("ci")
   @ParameterizedTest
-  @EnumSource(Worlds.class)
-  void worlds_ofFixedSeeds_keepTheInvariants(Worlds kind) {
+  @EnumSource(WorldType.class)
+  void worlds_ofFixedSeeds_keepTheInvariants(WorldType kind) {
     run(List.of(kind), 1, QUICK / cost(kind), 100_000);
   }
 
   @Tag("full")
   @Tag("any-jdk")
   @ParameterizedTest
-  @EnumSource(Worlds.class)
-  void worlds_ofMoreFixedSeeds_keepTheInvariants(Worlds kind) {
+  @EnumSource(WorldType.class)
+  void worlds_ofMoreFixedSeeds_keepTheInvariants(WorldType kind) {
     run(List.of(kind), 1 + QUICK, FIXED / cost(kind), 100_000);
   }
 
@@ -68,7 +68,7 @@ final class SimulationTest {
   void worlds_ofALongRun_keepTheInvariants() {
     Long seconds = Long.getLong("paddock.simulation.seconds");
     run(
-        List.of(Worlds.values()),
+        List.of(WorldType.values()),
         1_000_000,
         seconds == null ? LONG_RUN : Long.MAX_VALUE / 2,
         seconds == null ? 100_000 : seconds);
@@ -88,7 +88,7 @@ final class SimulationTest {
     "UPDATES, 56, 6e84c196, a transaction that takes over a lease gets no other load's timeout",
   })
   void world_ofARegressionCase_keepsTheInvariants(
-      Worlds kind, long seed, String fingerprint, String situation) {
+      WorldType kind, long seed, String fingerprint, String situation) {
     runUnchanged(kind, seed, fingerprint, situation);
   }
 
@@ -125,11 +125,12 @@ final class SimulationTest {
     "TAGS, 8012, 093bb698, the holder of a lease that a rollback restored ends its epoch",
   })
   void world_withARareSituation_keepsTheInvariants(
-      Worlds kind, long seed, String fingerprint, String situation) {
+      WorldType kind, long seed, String fingerprint, String situation) {
     runUnchanged(kind, seed, fingerprint, situation);
   }
 
-  private static void runUnchanged(Worlds kind, long seed, String fingerprint, String situation) {
+  private static void runUnchanged(
+      WorldType kind, long seed, String fingerprint, String situation) {
     assertThat(kind.fingerprint(seed))
         .as(
             "the seed for '%s' now draws another run; see docs/internals/verification.md",
@@ -140,9 +141,9 @@ final class SimulationTest {
 
   @Tag("ci")
   @ParameterizedTest
-  @EnumSource(Worlds.class)
-  void world_ofTheSameSeed_takesTheSameCourse(Worlds kind) {
-    for (long seed = 1; seed <= (kind == Worlds.PERMITS ? 2 : 3); seed++) {
+  @EnumSource(WorldType.class)
+  void world_ofTheSameSeed_takesTheSameCourse(WorldType kind) {
+    for (long seed = 1; seed <= (kind == WorldType.PERMITS ? 2 : 3); seed++) {
       List<String> once = Simulator.run(kind, seed, null, true).trace.lines();
       List<String> again = Simulator.run(kind, seed, null, true).trace.lines();
       assertThat(once).hasSizeGreaterThan(20);
@@ -152,7 +153,7 @@ final class SimulationTest {
 
   @Test
   void traffic_besideItsControl_hasTheSameCallsAndFewerLoads() {
-    Simulator simulator = new Simulator(List.of(Worlds.TRAFFIC));
+    Simulator simulator = new Simulator(List.of(WorldType.TRAFFIC));
     simulator.run(2, 3, 1, () -> false);
 
     TrafficReport report = simulator.traffic();
@@ -163,7 +164,7 @@ final class SimulationTest {
 
   @Test
   void redlock_itsLease_hasOneOfTheCountersThatWereKept() {
-    World world = Simulator.run(Worlds.REDLOCK, 1, null, false);
+    World world = Simulator.run(WorldType.REDLOCK, 1, null, false);
 
     assertThat(world.servers)
         .filteredOn(server -> server.state(LeaseServers.COUNTERS) != null)
@@ -179,12 +180,13 @@ final class SimulationTest {
   @Tag("any-jdk")
   @Test
   void worlds_ofAHundredSeeds_meetEveryFault() {
-    for (Worlds kind : Worlds.values()) {
+    for (WorldType kind : WorldType.values()) {
       Simulator simulator = new Simulator(List.of(kind));
       simulator.run(1, 100, 2, () -> false);
       Set<Kind> met = simulator.faultCounts().keySet();
       boolean traffic =
-          Set.of(Worlds.TRAFFIC, Worlds.DELETES, Worlds.UPDATES, Worlds.PERMITS).contains(kind);
+          Set.of(WorldType.TRAFFIC, WorldType.DELETES, WorldType.UPDATES, WorldType.PERMITS)
+              .contains(kind);
       for (Kind fault : Kind.values()) {
         boolean ofCaches = fault == Kind.FAILING_LOAD || fault == Kind.LONG_LOAD;
         boolean there =
@@ -197,11 +199,11 @@ final class SimulationTest {
                       || TrafficShape.SOURCE_FAULTS.contains(fault);
               default -> fault != Kind.SERVER_STEP;
             };
-        there &= fault != Kind.SLOW_LINK || kind == Worlds.REDLOCK;
+        there &= fault != Kind.SLOW_LINK || kind == WorldType.REDLOCK;
         there &=
             (fault != Kind.CRASH_AFTER_COMMIT && fault != Kind.DATABASE_DOWN)
-                || kind == Worlds.OUTBOX
-                || kind == Worlds.CHANGES
+                || kind == WorldType.OUTBOX
+                || kind == WorldType.CHANGES
                 || traffic;
         there &= (fault != Kind.DATABASE_STALL && fault != Kind.SERVER_STALL) || traffic;
         // What keeps no record of itself: the order of messages.
@@ -212,7 +214,7 @@ final class SimulationTest {
     }
     int grants = 0;
     for (long seed = 1; seed <= 50; seed++) {
-      LeaseWorld world = (LeaseWorld) Simulator.run(Worlds.REDLOCK, seed, null, false);
+      LeaseWorld world = (LeaseWorld) Simulator.run(WorldType.REDLOCK, seed, null, false);
       grants += world.grants();
     }
     assertThat(grants).isGreaterThan(50 * 5);

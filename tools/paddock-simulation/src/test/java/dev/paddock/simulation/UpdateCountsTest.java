@@ -25,8 +25,8 @@ final class UpdateCountsTest {
   @BeforeAll
   static void simulate() {
     for (long seed = 1; seed <= SEEDS; seed++) {
-      if (TrafficWorld.of(Worlds.UPDATES, seed, plan -> plan, false, false).shape.ordinary) {
-        TrafficWorld run = (TrafficWorld) Simulator.run(Worlds.UPDATES, seed, null, false);
+      if (TrafficWorld.of(WorldType.UPDATES, seed, plan -> plan, false, false).shape.ordinary) {
+        TrafficWorld run = (TrafficWorld) Simulator.run(WorldType.UPDATES, seed, null, false);
         assertThat(run.violation()).as("seed %s", seed).isNull();
         report.add(run, run.control());
       }

@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
  * The scenarios that {@code --world} selects. Except in {@link #TRAFFIC} and the three worlds that
  * extend it, each run has three processes and 20 to 60 operations.
  */
-enum Worlds {
+enum WorldType {
   /** One cache key and a versioned source, with short TTLs, leases and waits. */
   CACHE,
   /** A lock on one Redis. Current and former holders write to a fenced register on another. */
@@ -99,6 +99,6 @@ enum Worlds {
   }
 
   static List<String> names() {
-    return Arrays.stream(values()).map(Worlds::label).toList();
+    return Arrays.stream(values()).map(WorldType::label).toList();
   }
 }
