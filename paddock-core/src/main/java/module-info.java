@@ -1,4 +1,4 @@
-/** Paddock's public API and the fill engine. */
+/** Paddock's public API, and the engines for caches and locks. */
 @org.jspecify.annotations.NullMarked
 module dev.paddock.core {
   requires com.github.benmanes.caffeine;

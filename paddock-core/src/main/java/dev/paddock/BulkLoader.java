@@ -25,8 +25,8 @@ public interface BulkLoader<K, V> {
    * @param keys between one and {@link CacheBuilder#maxBulkSize} keys, in no particular order; do
    *     not modify the set
    * @param context configures, completes or fails individual keys
-   * @return the values by key. A requested key that is missing or maps to null is cached as a
-   *     negative entry, unless it was completed or failed through the context. Other keys are
+   * @return the values by key. A requested key that is missing or maps to null counts as absent
+   *     from the source, unless it was completed or failed through the context. Other keys are
    *     ignored.
    * @throws Exception to fail every key that has not been completed yet; it becomes the cause of
    *     each key's {@link LoadFailedException}

@@ -197,7 +197,7 @@ public sealed interface CacheEvent {
     LOADED,
     /** The source has no value for the key. */
     ABSENT,
-    /** The loader failed. */
+    /** The load failed. */
     FAILED,
     /**
      * The loading thread was interrupted, or all callers left before the loader started. Another

@@ -11,7 +11,7 @@ import java.util.UUID;
 
 /** The default {@link KeyFormat}, and a helper for writing your own. */
 public final class KeyFormats {
-  /** The longest key, in bytes: 64 KiB. */
+  /** The default limit on the length of a key: 64 KiB. */
   public static final int MAX_BYTES = 64 * 1024;
 
   private KeyFormats() {}

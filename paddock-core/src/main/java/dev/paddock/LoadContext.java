@@ -118,8 +118,8 @@ public interface LoadContext<K, V> {
   void skipCaching();
 
   /**
-   * Marks the key as absent in the source: callers get null and a negative entry is stored,
-   * whatever the loader returns.
+   * Marks the key as absent in the source. Whatever the loader returns is then treated as null,
+   * which is cached according to {@link CacheBuilder#negativeTimeToLive}.
    */
   void markAbsent();
 

@@ -26,7 +26,10 @@ import java.util.concurrent.Executor;
  * @param leaseTime how long the permits of a dead process stay taken; 100 ms to 1 minute
  */
 public record LoadLimit(String name, int permits, Duration leaseTime) {
-  /** Three seconds, which is shorter than the default {@code maxWait}. */
+  /**
+   * The default lease time of permits. At three seconds, it is shorter than the default {@code
+   * maxWait}, so waiters outlast a dead process's permits.
+   */
   public static final Duration DEFAULT_LEASE_TIME = Duration.ofSeconds(3);
 
   /** Throws {@link IllegalArgumentException} if a value is out of range. */

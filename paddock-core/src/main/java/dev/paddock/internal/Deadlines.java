@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
  * replies may be waiting unread in the socket.
  */
 public final class Deadlines {
-  /** Must be a power of two. */
+  /** The number of queues, which must be a power of two. */
   private static final int QUEUES = 16;
 
   /** No deadline is extended by more than this many timeouts. */

@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Limits of options. Each range check returns its value or throws {@link IllegalArgumentException}.
+ * Validates option values. Each range check returns its value or throws {@link
+ * IllegalArgumentException}.
  */
 public final class Limits {
   /** The longest tag, in bytes of UTF-8. */
@@ -83,7 +84,10 @@ public final class Limits {
     return between(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
   }
 
-  /** Encodes text as UTF-8. An error names it as {@code what}, and does not quote the text. */
+  /**
+   * Encodes text as UTF-8. An error message describes the text with {@code what} instead of quoting
+   * it.
+   */
   public static byte[] utf8(String what, String text) {
     try {
       return KeyFormats.utf8(text);

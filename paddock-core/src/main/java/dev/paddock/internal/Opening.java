@@ -102,7 +102,10 @@ public final class Opening<S> {
     }
   }
 
-  /** Starts a deferred first attempt, and returns a future of its end. The future never fails. */
+  /**
+   * Starts the first attempt to open the store if it was deferred. The future completes when that
+   * attempt ends, and never fails.
+   */
   public CompletableFuture<Boolean> demand() {
     Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
     if (attempt != null) {

@@ -47,7 +47,10 @@ final class WorkerPool implements Executor {
     }
   }
 
-  /** Makes sure that queued tasks get a worker; false after shutdown. */
+  /**
+   * Makes sure that queued tasks get a worker. Returns false if starting one was rejected because
+   * of a shutdown.
+   */
   private boolean signal() {
     try {
       if (workers.get() >= limit) {

@@ -135,9 +135,10 @@ public final class ReplayQueue<T> {
   }
 
   /**
-   * Prepares for a command that is about to be sent outside the queue.
+   * Lets a command that is about to be sent directly replace the target's queued command.
    *
-   * @return to be run if the command succeeds; removes what was queued before this call
+   * @return a callback to run if the command succeeds; it removes the command that was queued
+   *     before this call
    */
   public Runnable supersede(T target) {
     return supersede(target, 0);
@@ -241,7 +242,8 @@ public final class ReplayQueue<T> {
   public CompletableFuture<Void> flush() {
     lock.lock();
     try {
-      // An attempt in progress may have been lost before the store recovered.
+      // If the attempt in progress fails, try once more: it may have been sent before the store
+      // recovered.
       entries.replaceAll(
           (target, old) -> old.attempt == null ? old : new Entry(target, old.rank, old.send));
     } finally {

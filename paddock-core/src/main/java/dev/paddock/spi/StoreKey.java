@@ -11,7 +11,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The full key of a value in the store: {@code <prefix><cache name>:<key>} as bytes.
+ * A full key in the store, as bytes. It names a cached value, such as {@code <prefix><cache
+ * name>:<key>}, or one of Paddock's own records, such as a load limit or the change log.
  *
  * <p>Instances are immutable and thread-safe. Two keys are equal if their bytes are equal.
  */

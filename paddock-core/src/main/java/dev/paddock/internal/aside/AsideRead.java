@@ -34,7 +34,10 @@ final class AsideRead<V, E extends Exception> {
   private final Coordinator coordinator;
   private final ValueLoader<? extends V, E> loader;
 
-  /** Whether the first read missed rather than failed. Only then would hand-written code store. */
+  /**
+   * Whether the first read was a miss rather than an error. Without Paddock, the application would
+   * store its value only after a miss.
+   */
   private boolean missed;
 
   AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {
@@ -99,7 +102,7 @@ final class AsideRead<V, E extends Exception> {
       AsideValue<V> stored = key.toStorable(hit);
       return stored == null ? null : new AppKey.Hit<>(hit, key.encode(hit), stored.timeToLive());
     } catch (RuntimeException e) {
-      // Without Paddock this call would have hit.
+      // Skip the refresh. The call has a hit, and would not fail without Paddock.
       return null;
     }
   }
@@ -176,7 +179,8 @@ final class AsideRead<V, E extends Exception> {
     } else if (key.isDirect()) {
       fill(load, result);
     } else {
-      // A transaction's own value replaces an older load's.
+      // If the transaction may have changed the row, its value must overwrite that of an older
+      // load.
       load.signal(load.grant().isInDoubt() ? result::replace : result::writeIfAbsent);
     }
     return value;

@@ -30,7 +30,7 @@ record PlainRead<V, E extends Exception>(
     }
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
-      // In a caller's own pipeline or MULTI, a further read would add a reply.
+      // An extra read would add an unexpected reply to the caller's pipeline or MULTI.
       if (observation != null && key.timing() != Timing.UNKNOWN) {
         observation.check(this::hit);
       }

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A store on the application's own connection, which must send nothing until it is needed. With
- * {@code startWithoutStore}, it is opened in the background by its first command or by {@link
+ * Opens a store on the application's own connection, which must send nothing until it is needed.
+ * With {@code startWithoutStore}, it is opened in the background by its first command or by {@link
  * #openNow}, and commands wait for that attempt.
  */
 public final class BackgroundStoreFactory implements StoreFactory {

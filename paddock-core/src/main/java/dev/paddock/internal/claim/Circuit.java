@@ -19,7 +19,10 @@ public interface Circuit {
   /** Reports that a caller ran its method after a failed read, instead of failing. */
   void onCallerSurvived();
 
-  /** Returns whether a caller has survived a failed read in this outage, so rejecting is safe. */
+  /**
+   * Returns whether the application has ignored a failed read during this outage. If so, further
+   * reads can fail fast without failing their callers.
+   */
   boolean callersSurvive();
 
   void answered();

@@ -25,7 +25,7 @@ public interface Claim {
   /**
    * The exception of another load in this process, shared during a failure backoff or an overload.
    *
-   * @param arguments the method arguments that a caller needs to share it; null for any caller
+   * @param arguments only callers with these method arguments get the exception; null if all do
    * @param otherwise the exception for a caller with other arguments; null if it loads for itself
    */
   record Failure(

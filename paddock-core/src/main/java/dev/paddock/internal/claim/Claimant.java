@@ -41,7 +41,10 @@ public record Claimant(
     this(method, null, holdsConnection, waitedNanos, alone, () -> false, false, false, null);
   }
 
-  /** A loader that describes its caller. Such a caller shares only values that can be stored. */
+  /**
+   * A loader that supplies its caller's {@link Claimant}. Its result is shared with waiters only if
+   * it can be stored.
+   */
   public interface Source {
     Claimant claimant();
   }

@@ -34,10 +34,16 @@ public interface Deleter {
    */
   record Scope(KeyRange range, boolean exclusive) {}
 
-  /** Returns whether the engine's keys hold the values. If not, clears ignore their sweep. */
+  /**
+   * Returns whether values are stored under the engine's own keys. If not, {@link #deleteAll}
+   * ignores its {@link Sweep}.
+   */
   boolean isDirect();
 
-  /** Returns whether this process loads under signal keys, where a put does not block a fill. */
+  /**
+   * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL signal keys}. A put
+   * writes a different key, so by itself it does not stop such a load from storing.
+   */
   default boolean hasSignalledLoads() {
     return !isDirect();
   }
@@ -67,10 +73,15 @@ public interface Deleter {
     return revoke(List.of(key));
   }
 
-  /** Deletes the lease records, on both routes, of the matching keys that are not exempt. */
+  /**
+   * Deletes the lease records of the matching keys and of their signal keys, except for those that
+   * {@code spared} accepts.
+   */
   CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
 
-  /** Deletes a key's lease records on both routes and its value, in one command if possible. */
+  /**
+   * Deletes a key's value, its lease record and that of its signal key, in one command if possible.
+   */
   default CompletionStage<?> evict(KeyRange key) {
     return revoke(List.of(key, key.twin())).thenCompose(revoked -> delete(key.bytes(), null));
   }

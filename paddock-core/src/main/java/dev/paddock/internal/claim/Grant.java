@@ -27,7 +27,10 @@ public non-sealed interface Grant extends Claim.Answer {
     FAILED,
     /** The store gave no lease because it failed or is full. The caller may write the value. */
     UNPROTECTED,
-    /** The load ran beside the lease holder's, or stored nothing by choice. */
+    /**
+     * No write was attempted, because another load held the lease or the value was not meant to be
+     * cached.
+     */
     SKIPPED
   }
 
@@ -40,10 +43,16 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Returns whether this is an early refresh of a value that has expired meanwhile. */
   boolean hasOldValueExpired();
 
-  /** Returns whether this load replaces a value that an unseen delete may have outdated. */
+  /**
+   * Returns whether this is a second load, which runs because another client may have deleted the
+   * key during the first.
+   */
   boolean isConfirming();
 
-  /** Returns whether a transaction is loading a key in doubt, so no waiter gets the value. */
+  /**
+   * Returns whether the caller's transaction may have changed the row and deleted the key without
+   * Paddock. Waiters do not get the value of such a load.
+   */
   boolean isInDoubt();
 
   /** Returns whether the key's last value was deleted without going through Paddock. */
@@ -52,7 +61,7 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Returns whether the value was stored under this load's lease, before any later load began. */
   boolean wasStoredUnderLease();
 
-  /** Reads the key. Completes with whether it holds other bytes, and with true if that fails. */
+  /** Reads the key, and completes with true if it holds different bytes or the read fails. */
   CompletableFuture<Boolean> findsDifferentValue(byte[] bytes);
 
   /** Returns a scope in which new loads count as nested, and share this load's permit. */
@@ -85,8 +94,9 @@ public non-sealed interface Grant extends Claim.Answer {
   void releaseEarly();
 
   /**
-   * Returns the permit of a load whose value must wait, as for a commit. After the delay, other
-   * callers may load, and this value is then stored only if none of theirs has been.
+   * Releases the permit of a load whose value cannot be stored yet, for example until a commit.
+   * After the delay, other callers may load, and this value is then stored only if none of theirs
+   * has been.
    */
   void defer(Duration delay);
 }

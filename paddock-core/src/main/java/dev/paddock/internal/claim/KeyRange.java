@@ -47,7 +47,10 @@ public record KeyRange(String text, boolean isPattern) {
     return isSignal() == other.isSignal() ? this : twin();
   }
 
-  /** Returns the pattern of a prefix, or null unless this range starts with that prefix. */
+  /**
+   * Returns a pattern for all keys with a prefix. Returns null if this range does not start with
+   * the prefix, or if the prefix is empty or has glob characters.
+   */
   public @Nullable KeyRange widenedTo(String prefix) {
     String start = new String(prefix.getBytes(UTF_8), ISO_8859_1);
     return !start.isEmpty() && text.startsWith(start) && isLiteral(start)

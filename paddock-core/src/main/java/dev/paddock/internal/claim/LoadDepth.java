@@ -6,7 +6,10 @@ package dev.paddock.internal.claim;
 
 /** Counts the nested loads on the current thread, whether the engine or a caller runs them. */
 public final class LoadDepth {
-  /** A JDK type, so that a pooled thread does not keep the application's class loader alive. */
+  /**
+   * The depth. It is a plain Integer, so that a pooled thread does not keep the application's class
+   * loader alive.
+   */
   private static final ThreadLocal<Integer> DEPTH = ThreadLocal.withInitial(() -> 0);
 
   private LoadDepth() {}

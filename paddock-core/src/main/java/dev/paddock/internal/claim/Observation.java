@@ -53,7 +53,9 @@ public final class Observation {
   private final AtomicLong windowStartNanos;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
-  /** Suspends checks, which could time out, while the last read has failed or was unobserved. */
+  /**
+   * Whether sampling is suspended until a read succeeds, because its extra reads could time out.
+   */
   private volatile boolean failing = true;
 
   public Observation(LongSupplier clock) {
@@ -91,7 +93,7 @@ public final class Observation {
     failing = true;
   }
 
-  /** Counts a load that starts now. Run the result once, when it ends. */
+  /** Records the start of a load, and returns a callback to run once when the load ends. */
   public Runnable startLoad() {
     long start = clock.getAsLong();
     loads.increment();
@@ -102,7 +104,11 @@ public final class Observation {
     };
   }
 
-  /** Reads a loaded key again, unless the sample leaves it out. Call it before the load's write. */
+  /**
+   * Rereads a key after its load, and counts the load as avoidable if another caller has stored a
+   * value meanwhile. Under heavy traffic, only a sample is checked. Call it before storing the
+   * loaded value.
+   */
   public void check(Supplier<@Nullable Object> read) {
     checkAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
   }
@@ -126,7 +132,7 @@ public final class Observation {
     }
   }
 
-  /** Counts a load whose write has shown whether a value was there. */
+  /** Counts a load as avoidable if its own write found a value already stored. */
   public void onCheck(boolean stored) {
     onCheck(stored, 1);
   }

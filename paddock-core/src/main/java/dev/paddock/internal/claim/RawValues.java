@@ -47,7 +47,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     return build(builder, ConfirmLoads.AUTO);
   }
 
-  /** Builds a cache of raw values, with the features switched off that need a header. */
+  /** Builds a cache of raw values. Features that need Paddock's entry header are switched off. */
   public static Cache<Object, Object> build(
       CacheBuilder<Object, Object> builder, ConfirmLoads confirmLoads) {
     return builder

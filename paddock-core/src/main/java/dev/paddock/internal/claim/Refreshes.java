@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Refreshes {
   /**
-   * Counts a hit, and returns true for about one caller in this process when the store has to be
-   * asked. It sends nothing, and is cheap enough for each hit.
+   * Counts a hit, and returns true for about one caller in this process when it is time to ask the
+   * store for a refresh. It sends nothing, and is cheap enough for each hit.
    *
    * @param method as in {@link Claimant#method}
    * @param inTransaction whether the caller is in a transaction, and therefore must not refresh

@@ -36,7 +36,10 @@ public interface Writes {
     /** Revokes the leases of running loads. Fails if the store is unreachable. */
     CompletableFuture<?> revoke();
 
-    /** Completes when no earlier command can overtake the change, or after a short time. */
+    /**
+     * Completes when earlier commands on the same keys have finished, so that none can undo this
+     * change, or after a short timeout.
+     */
     CompletableFuture<?> turn();
 
     /** Runs {@link #revoke} and {@link #turn}, and then deletes the values. */
@@ -81,7 +84,7 @@ public interface Writes {
   interface Pending {
     boolean isDone();
 
-    /** Completes, after a short time at most, with whether the stored value can be trusted. */
+    /** Waits briefly for the writes, and completes with true if the stored value can be trusted. */
     CompletableFuture<Boolean> settled();
   }
 
@@ -111,8 +114,9 @@ public interface Writes {
   Write begin(Change change);
 
   /**
-   * Revokes the leases of a change, sends it, and queues it for replay if it fails. If the store is
-   * unreachable for the revocation, that is the change's failure and its one timeout.
+   * Revokes the leases of a change, sends it, and queues it for replay if it fails. If the
+   * revocation cannot reach the store, the change fails without being sent, so the caller waits for
+   * only one timeout.
    *
    * @param command null to let the change's deleter remove the values
    * @param quiet whether to return null in place of a failure that will be replayed

@@ -62,7 +62,10 @@ public interface AppKey<V> {
   /** Returns whether the application has set {@code maxWait}, and so expects its exception. */
   boolean hasMaxWait();
 
-  /** Returns null if the engine's key holds the value itself. */
+  /**
+   * Returns access to a value that only the application can read, or null if the engine reads it
+   * itself.
+   */
   default @Nullable Signals<V> signals() {
     return null;
   }
@@ -112,7 +115,10 @@ public interface AppKey<V> {
    */
   default void onRollback(Runnable step) {}
 
-  /** Starts engine work, whose Redis commands this thread may send until {@code done} is true. */
+  /**
+   * Starts an engine operation. This thread may send the operation's Redis commands itself, until
+   * {@code done} accepts its result.
+   */
   default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> done) {
     return work.get();
   }
@@ -122,7 +128,10 @@ public interface AppKey<V> {
     return send(claim, sent -> !blocking || sent.answer().isDone());
   }
 
-  /** Returns whether an asynchronous method may start on this thread if its claim is answered. */
+  /**
+   * Returns whether an asynchronous method may start on this thread instead of the executor, if its
+   * claim is answered immediately.
+   */
   default boolean mayLoadHere() {
     return false;
   }

@@ -125,7 +125,8 @@ public final class ClaimLoop<V> {
   private Claimant describe() {
     Claimant claimant = caller.get();
     if (key.signals() != null) {
-      // Equal keys and arguments may belong to different tenants.
+      // Drop the arguments so that failures are not shared: callers with equal keys and arguments
+      // may be different tenants.
       claimant = claimant.calling(claimant.method(), null);
     }
     if (claims == 1) {
@@ -221,7 +222,10 @@ public final class ClaimLoop<V> {
     return evicted || coordinator.needsOwnLoad(key.engineKey(), caller.get());
   }
 
-  /** Returns whether the application has set the option that causes one of Paddock's exceptions. */
+  /**
+   * Returns whether a failure comes from an option that the application has set, such as {@code
+   * maxWait}, and so should reach the caller.
+   */
   private boolean isConfiguredFailure(Throwable failure) {
     return (failure instanceof TooManyLoadsException && config.loadLimit() != null)
         || (failure instanceof FillTimeoutException && (key.hasMaxWait() || unshared))

@@ -31,10 +31,16 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class OpenLoad {
-  /** How long a lease waits for a commit. Transactions may be waiting for each other's keys. */
+  /**
+   * How long a finished load keeps other callers waiting for its transaction's commit. The limit
+   * prevents a deadlock between transactions that wait for each other's keys.
+   */
   private static final Duration COMMIT_WAIT = Duration.ofSeconds(2);
 
-  /** A protected load takes three to four times as much stack as a call in plain Spring. */
+  /**
+   * The nesting depth from which loads run unprotected, to avoid a stack overflow. A protected load
+   * takes three to four times as much stack as a call in plain Spring.
+   */
   private static final int MAX_DEPTH = 24;
 
   private static final ThreadLocal<@Nullable OpenLoad> CURRENT = new ThreadLocal<>();
@@ -112,7 +118,10 @@ public final class OpenLoad {
     return isDeeplyNested() && !Coordinator.of(engine).needsPermit();
   }
 
-  /** Returns the outermost enclosing load of a key. A claim for that key would wait for itself. */
+  /**
+   * Returns the outermost enclosing load of a key, or null. If there is one, claiming the key would
+   * make the caller wait for itself.
+   */
   public static @Nullable OpenLoad find(Object id, @Nullable OpenLoad innermost) {
     OpenLoad found = null;
     for (OpenLoad load = innermost; load != null; load = load.parent) {

@@ -64,10 +64,10 @@ public final class UncommittedLoad {
   }
 
   /**
-   * Applies the rule to a load that is about to run on this thread.
+   * Starts tracking a load that is about to run on this thread.
    *
    * @param evicted whether the caller's transaction has evicted the key
-   * @return null if the rule does not concern this load
+   * @return null if the load needs none of the steps in the class comment
    */
   static @Nullable UncommittedLoad begin(
       AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
@@ -90,7 +90,10 @@ public final class UncommittedLoad {
     return load;
   }
 
-  /** Applies step 3 to a value that was loaded without a claim and is about to be put. */
+  /**
+   * Arranges an eviction at rollback if the transaction has evicted a key and now puts a value,
+   * loaded without a lease, before its commit.
+   */
   public static void beforePlainPut(AppKey<?> key) {
     if (key.fenceIfEvicted() && !key.storesAtCommit()) {
       evictAtRollback(key, new AtomicBoolean(true));
@@ -112,7 +115,10 @@ public final class UncommittedLoad {
     return evicted && signals.readAgain() != null;
   }
 
-  /** Acts on the outcome of the load's fill, once that is known. */
+  /**
+   * Evicts the key if the fill lost to a value that may lack the transaction's change, and decides
+   * whether a rollback must evict.
+   */
   CompletableFuture<Fill> afterFill(CompletableFuture<Fill> filled, byte[] bytes) {
     boolean mayHaveDeleted = grant.isInDoubt() && grant.followsUnseenDelete();
     CompletableFuture<Boolean> overtaken =
@@ -137,7 +143,7 @@ public final class UncommittedLoad {
 
   /**
    * Lets a blocking caller wait for {@link #afterFill} even if its writes are in the background,
-   * because its next read and its rollback depend on that. It waits for the eviction of step 2 as
+   * because its next read and its rollback depend on that. It waits for any resulting eviction as
    * well, so that other instances do not find the old row after the commit.
    */
   void await() {

@@ -56,7 +56,10 @@ public final class Barriers {
   public enum Verdict {
     GOOD,
     OUTDATED,
-    /** A marker is gone, and with it any record of an invalidation. */
+    /**
+     * The marker (stored invalidation timestamp) of a tag or the cache is gone, so an invalidation
+     * may have been missed.
+     */
     LOST,
     UNKNOWN
   }
@@ -97,7 +100,10 @@ public final class Barriers {
     final AtomicReference<@Nullable State> state = new AtomicReference<>();
     volatile long lastRaise;
 
-    /** Whether the marker had a timestamp when last seen. The state outlives a lost marker. */
+    /**
+     * Whether the stored marker had a timestamp when last seen. {@code state} cannot tell, because
+     * it keeps its timestamp after the marker is lost.
+     */
     volatile boolean stored;
   }
 
@@ -393,7 +399,10 @@ public final class Barriers {
     }
   }
 
-  /** Raises an unreadable marker, because the foreign data may have replaced an invalidation. */
+  /**
+   * Replaces an unreadable marker with a new invalidation, because the foreign data may have
+   * overwritten an earlier one.
+   */
   private void repairMarker(
       String label,
       StoreKey key,

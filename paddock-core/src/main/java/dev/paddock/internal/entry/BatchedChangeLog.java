@@ -186,7 +186,7 @@ final class BatchedChangeLog {
     replies.incrementAndGet();
     Sample sample = new Sample(times.get(0), env.nanoTime());
     Sample best = bestSample(sample, sentNanos);
-    // A query that creates the log changes every subject.
+    // A read can be a change too: if it creates the log, every key counts as changed at that time.
     if (times.lastIndexOf(sample.micros) > 0
         || batch.stream().anyMatch(call -> call.request.records())) {
       ownChanges.putIfAbsent(sample.micros, sample.receivedNanos);
@@ -210,7 +210,8 @@ final class BatchedChangeLog {
       long nanos = known.latestNanosAt(sample.micros);
       // A reading of the server's clock is up to a microsecond behind.
       if (nanos + 1_000 - sentNanos < 0) {
-        // After a step back, the log gives a new change the time of the one before it.
+        // The server's clock has stepped back. The log then reuses its last timestamp for new
+        // changes, so a timestamp no longer identifies our own change.
         ownChanges.clear();
       } else if (nanos - sample.receivedNanos < 0) {
         return known;

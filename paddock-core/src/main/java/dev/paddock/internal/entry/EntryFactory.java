@@ -93,7 +93,8 @@ public final class EntryFactory {
         && !replaced.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       all.addAll(replaced.tags());
     }
-    // The tags of the original call come last, so drop inherited tags from the front.
+    // Over the limit, drop the first inherited tags. The last ones came from the original call's
+    // options.
     List<String> tags = new ArrayList<>(all);
     while (tags.size() > 2 * Limits.MAX_TAGS) {
       tags.remove(ofLoader.size() + ofCall.size());

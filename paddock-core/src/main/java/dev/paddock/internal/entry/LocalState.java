@@ -40,7 +40,10 @@ public final class LocalState<K, V> implements ChangeListener {
   private final ExpiringMap<LoadedValue<V>> outageValues;
   private final ExpiringMap<Failure> failures;
 
-  /** Created by the first change, so that an idle cache stays small. */
+  /**
+   * Invalidation counters, indexed by key hash. They are created at the first invalidation, so that
+   * an idle cache stays small.
+   */
   private volatile @Nullable AtomicLongArray stripes;
 
   private final AtomicLong generation = new AtomicLong();
@@ -87,7 +90,10 @@ public final class LocalState<K, V> implements ChangeListener {
     }
   }
 
-  /** Subscribes while outage values may exist, since a full Redis still accepts invalidations. */
+  /**
+   * Subscribes to invalidations while values are kept locally because Redis is out of memory. Other
+   * processes can still invalidate keys in that state.
+   */
   public void watchWhileFull() {
     watchUntilNanos =
         engine.env().nanoTime() + config.maxLoadTime().plus(config.outageTimeToLive()).toNanos();
@@ -122,7 +128,10 @@ public final class LocalState<K, V> implements ChangeListener {
     return outageValues.get(key);
   }
 
-  /** Keeps a value that the store could not accept. Its payload gives its size. */
+  /**
+   * Keeps a value locally that the store could not accept, unless the key has been invalidated
+   * since {@code stamp} was taken.
+   */
   public void keepForOutage(StoreKey key, long stamp, LoadedValue<V> loaded, long freshMillis) {
     long nanos = Math.min(config.outageTimeToLive().toNanos(), freshMillis * 1_000_000L);
     EntryCoder.Payload payload = loaded.payload();

@@ -44,7 +44,10 @@ final class MarkerVersions {
   private final Cache<String, Seen> tags =
       Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
 
-  /** The whole log; read only for tagged values that were stored without versions. */
+  /**
+   * The cache's full log of tag invalidations. It is fetched only for tagged values that have no
+   * marker versions.
+   */
   private volatile @Nullable TagLog wholeLog;
 
   MarkerVersions(Environment env, Barriers barriers) {

@@ -369,7 +369,10 @@ public final class LeaseEngine {
     attempt(name, options, LeaseRequest.Waiting.NOBODY, null, complete);
   }
 
-  /** Sends a lock's pending releases now, and reports whether any may have found its lease. */
+  /**
+   * Sends a lock's pending releases now. The stage is true if one of them may have freed a lease
+   * that this process had left behind.
+   */
   private CompletionStage<Boolean> flushCleanUps(String name) {
     // Iterates over a copy, because a release that fails immediately joins the queue again.
     if (!pausedCleanUps.isEmpty()) {
@@ -522,7 +525,10 @@ public final class LeaseEngine {
     }
   }
 
-  /** Fails an attempt, because a refusal would imply that someone else is doing the work. */
+  /**
+   * Fails an attempt with an exception, because an empty result would wrongly suggest that another
+   * owner holds the lock.
+   */
   private void failAcquire(String name, String why, StoreCallback<Answer> answer) {
     gateway.fail(
         "ACQUIRE",

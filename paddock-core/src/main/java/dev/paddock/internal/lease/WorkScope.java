@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class WorkScope {
   private static final ThreadLocal<@Nullable WorkScope> CURRENT = new ThreadLocal<>();
 
-  /** Takes over the release, because a nested call may outlive the work. */
+  /**
+   * A lease shared with nested calls. It takes over the release, because a nested call may outlive
+   * the enclosing work.
+   */
   public interface Sharing {
     /** Called when the work ends. The future may complete on a store's I/O thread. */
     CompletableFuture<LeaseOutcome> leave();

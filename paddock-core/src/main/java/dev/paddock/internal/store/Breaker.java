@@ -78,7 +78,10 @@ final class Breaker {
     }
   }
 
-  /** A shard that has been removed must not open, because nothing would close it. */
+  /**
+   * The state of a shard's circuit. {@code REMOVED} keeps a circuit that has left the map from
+   * opening, because nothing would close it.
+   */
   private enum State {
     FAILING,
     OPEN,

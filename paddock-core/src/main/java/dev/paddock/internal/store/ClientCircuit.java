@@ -54,7 +54,7 @@ public final class ClientCircuit implements Circuit {
 
   @Override
   public void failed(Throwable failure) {
-    // The exception's message may contain keys and values.
+    // Report only the class, because the exception's message may contain keys and values.
     String cause = "the application's read failed with " + failure.getClass().getName();
     engine
         .gateway()

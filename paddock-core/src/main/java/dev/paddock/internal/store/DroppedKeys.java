@@ -26,7 +26,10 @@ public final class DroppedKeys {
   /** The store's clock may run slower than ours by one part in this many. */
   private static final int DRIFT_DIVISOR = 100;
 
-  /** Times are in nanoseconds since {@code originNanos}; 0 means never. */
+  /**
+   * The time of the last drop in each stripe, and of each key's requeued invalidation. Times are
+   * nanoseconds since {@code originNanos}; 0 means never.
+   */
   private record Table(
       AtomicLongArray drops, LruMap<StoreKey, Long> requeued, Predicate<StoreKey> requeue) {}
 

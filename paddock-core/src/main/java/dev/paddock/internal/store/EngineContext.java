@@ -79,7 +79,10 @@ public final class EngineContext {
             Limits.millisRoundedUp(options.commandTimeout()));
   }
 
-  /** Returns a context that shares everything with this one but the store. */
+  /**
+   * Returns a context for another store, which shares this one's environment, listeners, problems
+   * and lifecycle.
+   */
   public EngineContext on(FillStore store) {
     return new EngineContext(env, store, options, wording, events, problems, closed, stopped);
   }

@@ -228,7 +228,7 @@ public final class LateStore implements FillStore {
   @Override
   public long silentNanos(StoreKey key) {
     if (!opening.hasTried()) {
-      // The connect timeout bounds this wait.
+      // Keep commands from timing out while connecting, which has its own timeout.
       return 0;
     }
     FillStore store = opened();

@@ -35,7 +35,7 @@ final class StoreHealth {
             ? Kind.STORE_UNAVAILABLE
             : read ? Kind.TAGS_UNAVAILABLE : Kind.WRITES_REJECTED;
     if (kind == Kind.STORE_UNAVAILABLE || !problems.has(cache, Kind.STORE_UNAVAILABLE)) {
-      // Keys may be personal data.
+      // Mask the key, which may be personal data.
       String cause = String.valueOf(error.getMessage()).replace(key.toString(), "<key>");
       problems.report(cache, kind, store.shardOf(key), cause, null);
     }
