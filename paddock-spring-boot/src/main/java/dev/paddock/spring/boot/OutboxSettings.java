@@ -19,24 +19,28 @@ public final class OutboxSettings {
   /** DataSource bean name: the only or primary one by default. */
   private @Nullable String dataSource;
 
-  /** Further DataSource beans whose transactions get rows: none by default. */
+  /** Additional DataSource beans whose transactions also record evictions: none by default. */
   private List<String> otherDataSources = List.of();
 
   /**
-   * Further schemas, or MySQL databases, whose tables are relayed from startup: none by default.
+   * Additional schemas, or MySQL databases, whose outbox tables are polled from startup: none by
+   * default.
    */
   private List<String> schemas = List.of();
 
-  /** Separates applications that share the table: spring.application.name by default. */
+  /**
+   * Name that separates this application's rows from others in the same table:
+   * spring.application.name by default.
+   */
   private @Nullable String name;
 
   /** Table name: paddock_outbox by default. */
   private @Nullable String table;
 
-  /** How long delivered rows stay: 10m by default. */
+  /** How long a row is kept after its eviction has been delivered: 10m by default. */
   private @Nullable Duration retention;
 
-  /** Time between relay polls: 500ms by default. */
+  /** Time between polls of the table for undelivered evictions: 500ms by default. */
   private @Nullable Duration pollInterval;
 
   public OutboxSettings() {}
@@ -60,8 +64,8 @@ public final class OutboxSettings {
   }
 
   /**
-   * {@code other-data-sources}: Further DataSource beans whose transactions get rows: none by
-   * default.
+   * {@code other-data-sources}: Additional DataSource beans whose transactions also record
+   * evictions: none by default.
    */
   public List<String> getOtherDataSources() {
     return otherDataSources;
@@ -72,8 +76,8 @@ public final class OutboxSettings {
   }
 
   /**
-   * {@code schemas}: Further schemas, or MySQL databases, whose tables are relayed from startup:
-   * none by default.
+   * {@code schemas}: Additional schemas, or MySQL databases, whose outbox tables are polled from
+   * startup: none by default.
    */
   public List<String> getSchemas() {
     return schemas;
@@ -84,7 +88,8 @@ public final class OutboxSettings {
   }
 
   /**
-   * {@code name}: Separates applications that share the table: spring.application.name by default.
+   * {@code name}: Name that separates this application's rows from others in the same table:
+   * spring.application.name by default.
    */
   public @Nullable String getName() {
     return name;
@@ -103,7 +108,10 @@ public final class OutboxSettings {
     this.table = table;
   }
 
-  /** {@code retention}: How long delivered rows stay: 10m by default. */
+  /**
+   * {@code retention}: How long a row is kept after its eviction has been delivered: 10m by
+   * default.
+   */
   public @Nullable Duration getRetention() {
     return retention;
   }
@@ -112,7 +120,10 @@ public final class OutboxSettings {
     this.retention = retention;
   }
 
-  /** {@code poll-interval}: Time between relay polls: 500ms by default. */
+  /**
+   * {@code poll-interval}: Time between polls of the table for undelivered evictions: 500ms by
+   * default.
+   */
   public @Nullable Duration getPollInterval() {
     return pollInterval;
   }

@@ -80,7 +80,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * as {@link EnableCaching} does. It is never provided through {@code paddock-spring-boot-adopt}
  * alone, or before Spring Boot 3.5. The {@link Paddock} and {@link LeaseLock} beans connect when
  * they are first needed, and back off where the application defines its own. Protected caches
- * connect at startup, which waits for that for at most a second, or for {@code
+ * connect at startup. Startup waits for their connection for at most a second, or for {@code
  * paddock.connect-timeout} if it is set.
  *
  * <p>The names of Spring Boot's own configurations are given as text, because they differ between
@@ -300,7 +300,10 @@ public final class PaddockAutoConfiguration {
     };
   }
 
-  /** Reads the property as a boolean: a property condition would take "off" for true. */
+  /**
+   * Matches unless {@code paddock.enabled} is false. {@code ConditionalOnProperty} would misread
+   * values such as "off".
+   */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

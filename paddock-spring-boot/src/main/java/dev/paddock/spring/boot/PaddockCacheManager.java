@@ -19,9 +19,9 @@ import org.springframework.context.ApplicationContextAware;
  * Cache#getNativeCache()} returns the {@link dev.paddock.Cache}, which adds stale values, bulk
  * reads and refreshes.
  *
- * <p><b>Waiting.</b> A caller gets a stale value, if there is one, rather than an exception. When
- * its wait runs out, it gets a {@link dev.paddock.FillTimeoutException} even if {@code max-wait} is
- * not set. An interrupted waiter gets a {@link dev.paddock.PaddockInterruptedException}.
+ * <p><b>Waiting.</b> A caller whose wait runs out gets a stale value if one may be served.
+ * Otherwise it gets a {@link dev.paddock.FillTimeoutException} even if {@code max-wait} is not set.
+ * An interrupted waiter gets a {@link dev.paddock.PaddockInterruptedException}.
  *
  * <p><b>Transactions.</b> Writes normally wait for the commit. A {@code beforeInvocation} eviction,
  * {@code evictIfPresent} and {@code invalidate} act immediately, and again after the commit. {@code
@@ -67,7 +67,7 @@ import org.springframework.context.ApplicationContextAware;
  * first database.
  *
  * <p>This class is thread-safe, and does not close its {@link dev.paddock.Paddock}. While Redis is
- * down, reads run the cached method and writes throw.
+ * down, reads run the cached method and writes throw, unless {@code return-when-queued} is set.
  */
 public final class PaddockCacheManager implements CacheManager, ApplicationContextAware {
   private final ManagedCaches caches;

@@ -84,7 +84,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
           throw new LockException("Cannot acquire lock " + configuration.getName(), e);
         }
       }
-      // The job starts late, and must not lose its lock or its minimum hold early.
+      // Retries delay the job's start, so delay the end of its lock and of its minimum hold too.
       period = first.plus(Duration.between(start, ClockProvider.now()));
     }
   }

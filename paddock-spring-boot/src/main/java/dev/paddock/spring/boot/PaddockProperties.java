@@ -35,19 +35,22 @@ public final class PaddockProperties {
   /** Enable Paddock, including its locks, TTLs and outbox: true by default. */
   private boolean enabled = true;
 
-  /** Time limit for connecting: 1 ms to 1 day, 10s by default. */
+  /** Time limit for connecting to Redis or the lock store: 1 ms to 1 day, 10s by default. */
   private @Nullable Duration connectTimeout;
 
   /** How long a command waits without progress from Redis: 1 ms to 1 day, 1s by default. */
   private @Nullable Duration commandTimeout;
 
   /**
-   * Concurrent loads per process, over all caches of the Paddock bean: 1 or more, no limit by
-   * default.
+   * Maximum number of concurrent loads per process, over all caches of the Paddock bean: 1 or more,
+   * no limit by default.
    */
   private @Nullable Integer maxConcurrentLoads;
 
-  /** Maximum number of loads queued for a permit, over all caches: 0 or more, 10000 by default. */
+  /**
+   * Maximum number of loads that wait because paddock.max-concurrent-loads is reached: 0 or more,
+   * 10000 by default.
+   */
   private @Nullable Integer maxQueuedLoads;
 
   /** Protect Cacheable methods from stampedes even without sync = true: true by default. */
@@ -59,12 +62,16 @@ public final class PaddockProperties {
   /** How often the report of all caches is logged: 1s or more, never by default. */
   private @Nullable Duration reportInterval;
 
-  /** Let the actuator endpoint switch protection: false by default. */
+  /**
+   * Allow stampede protection to be switched on and off through the actuator endpoint: false by
+   * default.
+   */
   private boolean allowEndpointSwitch;
 
   /**
-   * Advice classes and subclasses of a Redis connection factory or template that change no server,
-   * database, key or value: none by default.
+   * AOP advice classes, and subclasses of a Redis connection factory or template, that Paddock may
+   * bypass: none by default. List only classes that do not change a command's server, database, key
+   * or value.
    */
   private List<String> trustedAdvice = List.of();
 
@@ -83,7 +90,10 @@ public final class PaddockProperties {
   /** Settings of the LeaseLock bean and of methods annotated with Leased. */
   private final LeaseSettings leases = new LeaseSettings();
 
-  /** Fleet-wide limits by name, each with permits and an optional lease-time: none by default. */
+  /**
+   * Named limits on concurrent loads across all instances, each with permits and an optional
+   * lease-time: none by default.
+   */
   private final Map<String, LoadLimitSettings> loadLimits = new LinkedHashMap<>();
 
   @NestedConfigurationProperty private final OutboxSettings outbox = new OutboxSettings();
@@ -99,7 +109,10 @@ public final class PaddockProperties {
     this.enabled = enabled;
   }
 
-  /** {@code connect-timeout}: Time limit for connecting: 1 ms to 1 day, 10s by default. */
+  /**
+   * {@code connect-timeout}: Time limit for connecting to Redis or the lock store: 1 ms to 1 day,
+   * 10s by default.
+   */
   public @Nullable Duration getConnectTimeout() {
     return connectTimeout;
   }
@@ -142,7 +155,8 @@ public final class PaddockProperties {
   }
 
   /**
-   * {@code allow-endpoint-switch}: Let the actuator endpoint switch protection: false by default.
+   * {@code allow-endpoint-switch}: Allow stampede protection to be switched on and off through the
+   * actuator endpoint: false by default.
    */
   public boolean isAllowEndpointSwitch() {
     return allowEndpointSwitch;
@@ -153,8 +167,9 @@ public final class PaddockProperties {
   }
 
   /**
-   * {@code trusted-advice}: Advice classes and subclasses of a Redis connection factory or template
-   * that change no server, database, key or value: none by default.
+   * {@code trusted-advice}: AOP advice classes, and subclasses of a Redis connection factory or
+   * template, that Paddock may bypass: none by default. List only classes that do not change a
+   * command's server, database, key or value.
    */
   public List<String> getTrustedAdvice() {
     return trustedAdvice;
@@ -165,8 +180,8 @@ public final class PaddockProperties {
   }
 
   /**
-   * {@code max-concurrent-loads}: Concurrent loads per process, over all caches of the Paddock
-   * bean: 1 or more, no limit by default.
+   * {@code max-concurrent-loads}: Maximum number of concurrent loads per process, over all caches
+   * of the Paddock bean: 1 or more, no limit by default.
    */
   public @Nullable Integer getMaxConcurrentLoads() {
     return maxConcurrentLoads;
@@ -177,8 +192,8 @@ public final class PaddockProperties {
   }
 
   /**
-   * {@code max-queued-loads}: Maximum number of loads queued for a permit, over all caches: 0 or
-   * more, 10000 by default.
+   * {@code max-queued-loads}: Maximum number of loads that wait because
+   * paddock.max-concurrent-loads is reached: 0 or more, 10000 by default.
    */
   public @Nullable Integer getMaxQueuedLoads() {
     return maxQueuedLoads;
@@ -268,7 +283,6 @@ public final class PaddockProperties {
       return types;
     }
 
-    /** Sets the names of the value types that no method declares. */
     public void setTypes(List<String> types) {
       this.types = types;
     }
@@ -279,7 +293,9 @@ public final class PaddockProperties {
     /** Lock store, such as etcd://host:2379: the application's Redis by default. */
     private @Nullable String uri;
 
-    /** Lock duration without renewal: 1 ms to 1 day, 30s by default. */
+    /**
+     * How long a Leased method's lock lasts unless it is renewed: 1 ms to 1 day, 30s by default.
+     */
     private Duration leaseTime = Duration.ofSeconds(30);
 
     /** Longest time that a method's lock is renewed: 1 ms to 1 day, 1h by default. */
@@ -288,15 +304,21 @@ public final class PaddockProperties {
     /** Prefix of the lock names of methods annotated with Leased: empty by default. */
     private String namePrefix = "";
 
-    /** Label of this process in lease inspections: host:pid by default. */
+    /** Name under which this process is shown as a lock's holder: host:pid by default. */
     private @Nullable String holder;
 
-    /** Epoch of fencing tokens, increased when changing the lease store: 0 to 127, 0 by default. */
+    /**
+     * Epoch of fencing tokens: 0 to 127, 0 by default. Increase it when you change the lock store,
+     * so that new tokens are higher than the old ones.
+     */
     private int tokenEpoch;
 
     public LeaseSettings() {}
 
-    /** {@code holder}: Label of this process in lease inspections: host:pid by default. */
+    /**
+     * {@code holder}: Name under which this process is shown as a lock's holder: host:pid by
+     * default.
+     */
     public @Nullable String getHolder() {
       return holder;
     }
@@ -306,8 +328,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code token-epoch}: Epoch of fencing tokens, increased when changing the lease store: 0 to
-     * 127, 0 by default.
+     * {@code token-epoch}: Epoch of fencing tokens: 0 to 127, 0 by default. Increase it when you
+     * change the lock store, so that new tokens are higher than the old ones.
      */
     public int getTokenEpoch() {
       return tokenEpoch;
@@ -326,7 +348,10 @@ public final class PaddockProperties {
       this.uri = uri;
     }
 
-    /** {@code lease-time}: Lock duration without renewal: 1 ms to 1 day, 30s by default. */
+    /**
+     * {@code lease-time}: How long a Leased method's lock lasts unless it is renewed: 1 ms to 1
+     * day, 30s by default.
+     */
     public Duration getLeaseTime() {
       return leaseTime;
     }
@@ -372,13 +397,19 @@ public final class PaddockProperties {
    * <em>hedged</em> load. See {@link dev.paddock.CacheBuilder#coolDown}.
    */
   public static sealed class CacheSettings permits NamedCacheSettings {
-    /** Enable the cache: true by default. */
+    /**
+     * Enable the cache: true by default. If false, a cache of Paddock's own manager stops caching,
+     * and other caches only lose their protection.
+     */
     private @Nullable Boolean enabled;
 
     /** How long a value is fresh: 1 ms to 10 years, Spring's TTL or 5m by default. */
     private @Nullable Duration timeToLive;
 
-    /** Stale-while-revalidate window: 0 to 10 years, 0 by default. */
+    /**
+     * How long after its TTL a value is still served while it is reloaded (stale-while-revalidate):
+     * 0 to 10 years, 0 by default.
+     */
     private @Nullable Duration serveStaleFor;
 
     /**
@@ -398,11 +429,14 @@ public final class PaddockProperties {
 
     /**
      * Refresh hot keys before they expire: true (1), false (0) or a beta up to 10, false by
-     * default.
+     * default. Beta is a factor, and a higher one starts the refresh earlier.
      */
     private @Nullable Double earlyRefresh;
 
-    /** Fraction of the TTL after which a hit refreshes: above 0 to 1, 1 (not early) by default. */
+    /**
+     * Fraction of the TTL after which a hit triggers a refresh: above 0 to 1, 1 (not early) by
+     * default.
+     */
     private @Nullable Double earlyRefreshAt;
 
     /** TTL of null results: 0 to 10 years, the shorter of 30s and the TTL by default. */
@@ -412,13 +446,14 @@ public final class PaddockProperties {
     private @Nullable Duration maxWait;
 
     /**
-     * Whether waiters may load beside a load that is overdue or of no use to them, true by default.
+     * Whether a waiting caller may start its own load if the running load is unusually slow or its
+     * result cannot be shared, true by default.
      */
     private @Nullable Boolean adaptiveWaiting;
 
     /**
-     * When a second load confirms one that another client's delete may have outdated: auto, always
-     * or never, auto by default.
+     * When to load a key a second time, in case a client without Paddock deleted it during the
+     * first load: auto, always or never, auto by default.
      */
     private @Nullable ConfirmLoads confirmLoads;
 
@@ -433,27 +468,34 @@ public final class PaddockProperties {
      */
     private @Nullable Duration leaseTime;
 
-    /** Minimum duration of a fill lease: 1 ms to 1 day, 1s by default. */
+    /**
+     * Minimum duration of the lease on a load: 1 ms to 1 day, 1s by default. The default is 100ms
+     * if lease-time is set, and otherwise at most lease-cap.
+     */
     private @Nullable Duration leaseFloor;
 
-    /** Maximum duration of a fill lease: 1 ms to 1 day, 40% of the longest wait by default. */
+    /**
+     * Maximum duration of the lease on a load: 1 ms to 1 day, 40% of max-wait by default. The
+     * default stays between lease-floor and 5m. It is 5m if lease-time is set, renewal is off, or
+     * max-wait does not exceed lease-floor.
+     */
     private @Nullable Duration leaseCap;
 
     /** Renew the lease during a load: true by default. */
     private @Nullable Boolean renewal;
 
-    /** When a load is abandoned: 1 ms to 1 day, 30s by default. */
+    /** How long a load may run before Paddock abandons it: 1 ms to 1 day, 30s by default. */
     private @Nullable Duration maxLoadTime;
 
     /**
-     * How long a caller with a stale value waits for a fresh one, with loads running on another
-     * thread: 1 ms to 1 day, none by default.
+     * How long a caller waits for a fresh value before it gets the stale one: 1 ms to 1 day, none
+     * by default. Setting it moves loads to another thread.
      */
     private @Nullable Duration softLoadTimeout;
 
     /**
-     * How long a caller waits for its own load, which then runs on another thread: 1 ms to 1 day,
-     * none by default.
+     * How long a caller waits for its own load: 1 ms to 1 day, none by default. Setting it moves
+     * loads to another thread.
      */
     private @Nullable Duration hardLoadTimeout;
 
@@ -461,12 +503,14 @@ public final class PaddockProperties {
     private @Nullable Duration coolDown;
 
     /**
-     * Further exception classes that mean an overloaded source, with their subclasses: none by
-     * default.
+     * Additional exception types, including their subclasses, that indicate an overloaded data
+     * source: none by default.
      */
     private @Nullable List<Class<? extends Throwable>> overloadExceptions;
 
-    /** Time after an eviction in which loads are not stored: 0 to 1 day, 0 by default. */
+    /**
+     * How long after a key's eviction its loaded values are not stored: 0 to 1 day, 0 by default.
+     */
     private @Nullable Duration holdOff;
 
     /**
@@ -475,10 +519,16 @@ public final class PaddockProperties {
      */
     private @Nullable Duration outageTimeToLive;
 
-    /** Concurrent loads per process: 1 or more, no limit by default. */
+    /**
+     * Maximum number of concurrent loads of the cache in each process: 1 or more, no limit by
+     * default.
+     */
     private @Nullable Integer maxConcurrentLoads;
 
-    /** Maximum number of loads queued for a permit: 0 or more, 1000 by default. */
+    /**
+     * Maximum number of loads that wait because a concurrency limit is reached: 0 or more, 1000 by
+     * default.
+     */
     private @Nullable Integer maxQueuedLoads;
 
     /** Redis key prefix: 0 to 200 characters, Spring's prefix or empty by default. */
@@ -490,7 +540,10 @@ public final class PaddockProperties {
     /** Maximum size of a stored value, before compression: 0 to 2 GB, 16MB by default. */
     private @Nullable DataSize maxValueSize;
 
-    /** Values stored with another version are misses: 0 to 999999999, 0 by default. */
+    /**
+     * Version of the cached values' format: 0 to 999999999, 0 by default. Values that were stored
+     * with another version count as misses.
+     */
     private @Nullable Integer schemaVersion;
 
     /** Defer evictions to the commit and store only committed data: true by default. */
@@ -508,8 +561,8 @@ public final class PaddockProperties {
     private @Nullable Boolean coordinate;
 
     /**
-     * Protect an adopted cache, a coordinated cache or a cache-aside, only measure its calls, or
-     * leave them alone: on by default.
+     * Stampede protection of an adopted cache, a coordinated cache or a cache-aside: on by default.
+     * With observe, Paddock only counts the loads that it could have avoided.
      */
     private @Nullable ProtectionMode protection;
 
@@ -545,7 +598,10 @@ public final class PaddockProperties {
 
     public CacheSettings() {}
 
-    /** {@code enabled}: Enable the cache: true by default. */
+    /**
+     * {@code enabled}: Enable the cache: true by default. If false, a cache of Paddock's own
+     * manager stops caching, and other caches only lose their protection.
+     */
     public @Nullable Boolean getEnabled() {
       return enabled;
     }
@@ -566,7 +622,10 @@ public final class PaddockProperties {
       this.timeToLive = timeToLive;
     }
 
-    /** {@code serve-stale-for}: Stale-while-revalidate window: 0 to 10 years, 0 by default. */
+    /**
+     * {@code serve-stale-for}: How long after its TTL a value is still served while it is reloaded
+     * (stale-while-revalidate): 0 to 10 years, 0 by default.
+     */
     public @Nullable Duration getServeStaleFor() {
       return serveStaleFor;
     }
@@ -610,7 +669,7 @@ public final class PaddockProperties {
 
     /**
      * {@code early-refresh}: Refresh hot keys before they expire: true (1), false (0) or a beta up
-     * to 10, false by default.
+     * to 10, false by default. Beta is a factor, and a higher one starts the refresh earlier.
      */
     public @Nullable Double getEarlyRefresh() {
       return earlyRefresh;
@@ -621,8 +680,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code early-refresh-at}: Fraction of the TTL after which a hit refreshes: above 0 to 1, 1
-     * (not early) by default.
+     * {@code early-refresh-at}: Fraction of the TTL after which a hit triggers a refresh: above 0
+     * to 1, 1 (not early) by default.
      */
     public @Nullable Double getEarlyRefreshAt() {
       return earlyRefreshAt;
@@ -657,8 +716,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code adaptive-waiting}: Whether waiters may load beside a load that is overdue or of no use
-     * to them, true by default.
+     * {@code adaptive-waiting}: Whether a waiting caller may start its own load if the running load
+     * is unusually slow or its result cannot be shared, true by default.
      */
     public @Nullable Boolean getAdaptiveWaiting() {
       return adaptiveWaiting;
@@ -669,8 +728,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code confirm-loads}: When a second load confirms one that another client's delete may have
-     * outdated: auto, always or never, auto by default.
+     * {@code confirm-loads}: When to load a key a second time, in case a client without Paddock
+     * deleted it during the first load: auto, always or never, auto by default.
      */
     public @Nullable ConfirmLoads getConfirmLoads() {
       return confirmLoads;
@@ -705,7 +764,10 @@ public final class PaddockProperties {
       this.leaseTime = leaseTime;
     }
 
-    /** {@code lease-floor}: Minimum duration of a fill lease: 1 ms to 1 day, 1s by default. */
+    /**
+     * {@code lease-floor}: Minimum duration of the lease on a load: 1 ms to 1 day, 1s by default.
+     * The default is 100ms if lease-time is set, and otherwise at most lease-cap.
+     */
     public @Nullable Duration getLeaseFloor() {
       return leaseFloor;
     }
@@ -715,8 +777,9 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code lease-cap}: Maximum duration of a fill lease: 1 ms to 1 day, 40% of the longest wait
-     * by default.
+     * {@code lease-cap}: Maximum duration of the lease on a load: 1 ms to 1 day, 40% of max-wait by
+     * default. The default stays between lease-floor and 5m. It is 5m if lease-time is set, renewal
+     * is off, or max-wait does not exceed lease-floor.
      */
     public @Nullable Duration getLeaseCap() {
       return leaseCap;
@@ -735,7 +798,10 @@ public final class PaddockProperties {
       this.renewal = renewal;
     }
 
-    /** {@code max-load-time}: When a load is abandoned: 1 ms to 1 day, 30s by default. */
+    /**
+     * {@code max-load-time}: How long a load may run before Paddock abandons it: 1 ms to 1 day, 30s
+     * by default.
+     */
     public @Nullable Duration getMaxLoadTime() {
       return maxLoadTime;
     }
@@ -745,8 +811,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code soft-load-timeout}: How long a caller with a stale value waits for a fresh one, with
-     * loads running on another thread: 1 ms to 1 day, none by default.
+     * {@code soft-load-timeout}: How long a caller waits for a fresh value before it gets the stale
+     * one: 1 ms to 1 day, none by default. Setting it moves loads to another thread.
      */
     public @Nullable Duration getSoftLoadTimeout() {
       return softLoadTimeout;
@@ -757,8 +823,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code hard-load-timeout}: How long a caller waits for its own load, which then runs on
-     * another thread: 1 ms to 1 day, none by default.
+     * {@code hard-load-timeout}: How long a caller waits for its own load: 1 ms to 1 day, none by
+     * default. Setting it moves loads to another thread.
      */
     public @Nullable Duration getHardLoadTimeout() {
       return hardLoadTimeout;
@@ -781,8 +847,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code overload-exceptions}: Further exception classes that mean an overloaded source, with
-     * their subclasses: none by default.
+     * {@code overload-exceptions}: Additional exception types, including their subclasses, that
+     * indicate an overloaded data source: none by default.
      */
     public @Nullable List<Class<? extends Throwable>> getOverloadExceptions() {
       return overloadExceptions;
@@ -794,8 +860,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code hold-off}: Time after an eviction in which loads are not stored: 0 to 1 day, 0 by
-     * default.
+     * {@code hold-off}: How long after a key's eviction its loaded values are not stored: 0 to 1
+     * day, 0 by default.
      */
     public @Nullable Duration getHoldOff() {
       return holdOff;
@@ -818,7 +884,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code max-concurrent-loads}: Concurrent loads per process: 1 or more, no limit by default.
+     * {@code max-concurrent-loads}: Maximum number of concurrent loads of the cache in each
+     * process: 1 or more, no limit by default.
      */
     public @Nullable Integer getMaxConcurrentLoads() {
       return maxConcurrentLoads;
@@ -829,8 +896,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code max-queued-loads}: Maximum number of loads queued for a permit: 0 or more, 1000 by
-     * default.
+     * {@code max-queued-loads}: Maximum number of loads that wait because a concurrency limit is
+     * reached: 0 or more, 1000 by default.
      */
     public @Nullable Integer getMaxQueuedLoads() {
       return maxQueuedLoads;
@@ -876,8 +943,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code schema-version}: Values stored with another version are misses: 0 to 999999999, 0 by
-     * default.
+     * {@code schema-version}: Version of the cached values' format: 0 to 999999999, 0 by default.
+     * Values that were stored with another version count as misses.
      */
     public @Nullable Integer getSchemaVersion() {
       return schemaVersion;
@@ -924,8 +991,9 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code protection}: Protect an adopted cache, a coordinated cache or a cache-aside, only
-     * measure its calls, or leave them alone: on by default.
+     * {@code protection}: Stampede protection of an adopted cache, a coordinated cache or a
+     * cache-aside: on by default. With observe, Paddock only counts the loads that it could have
+     * avoided.
      */
     public @Nullable ProtectionMode getProtection() {
       return protection;

@@ -14,7 +14,7 @@ public enum ProtectionMode {
   /** One caller in the fleet loads a missing key, and the others wait for its value. */
   ON,
 
-  /** As {@link #OFF}, and Paddock counts the loads that it could have avoided. */
+  /** Behaves like {@link #OFF}, but counts the loads that protection would have avoided. */
   OBSERVE,
 
   /** Reads and writes go straight to the application's cache. Load limits do not apply. */

@@ -24,21 +24,21 @@ public final class Capabilities {
   public static final String LETTUCE_OPTION =
       "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 
-  /** Spring caches the results of futures and publishers. Since Spring Boot 3.2. */
+  /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
   public static final boolean ASYNC_RESULTS = has(Cache.class, "retrieve");
 
-  /** The interceptor has hooks for {@code sync} and async lookups. Since Spring Boot 3.4. */
+  /** Whether the interceptor has hooks for {@code sync} and async lookups (Spring Boot 3.4+). */
   public static final boolean LOOKUP_HOOKS = has(CacheAspectSupport.class, "doRetrieve");
 
-  /** {@code Cache.get(key, Callable)} reaches the writer as one call. Since Spring Boot 3.4. */
+  /** Whether {@code Cache.get(key, Callable)} reaches the writer as one call (Spring Boot 3.4+). */
   public static final boolean WRITER_LOADS =
       Arrays.stream(RedisCacheWriter.class.getMethods())
           .anyMatch(method -> method.getName().equals("get") && method.getParameterCount() == 5);
 
-  /** Transaction managers take the listener that the outbox needs. Since Spring Boot 3.2. */
+  /** Whether transaction managers accept the listener that the outbox needs (Spring Boot 3.2+). */
   public static final boolean TRANSACTION_LISTENERS = isPresent(LISTENER);
 
-  /** Lettuce is recent enough for Paddock's own connections. Since Spring Boot 3.5. */
+  /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
   public static final boolean OWN_LETTUCE_CONNECTIONS = isPresent(LETTUCE_OPTION);
 
   /** Why Spring's cache interceptor cannot be replaced, or null if it can. */
@@ -53,7 +53,7 @@ public final class Capabilities {
               "doEvict")
           .orElse(null);
 
-  /** Why no cache writer can be adopted, or null if they can. */
+  /** Why cache writers cannot be adopted on this Spring version, or null if they can. */
   public static final @Nullable String WRITER_OBSTACLE =
       unknownCommand(RedisCacheWriter.class).orElse(null);
 
@@ -72,7 +72,10 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /** Describes any writer method that is unknown to Paddock, and so would revoke no leases. */
+  /**
+   * Describes a writer method that Paddock does not know. A write through such a method would not
+   * stop a running load from storing an outdated value.
+   */
   static Optional<String> unknownCommand(Class<?> writer) {
     Set<String> known =
         Set.of(

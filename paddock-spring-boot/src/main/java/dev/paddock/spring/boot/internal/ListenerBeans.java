@@ -47,7 +47,7 @@ public final class ListenerBeans<L> {
     return anyDefined ? List.of(relay) : List.of();
   }
 
-  /** Passes an event to each listener, or keeps it until they exist. */
+  /** Passes an event to each listener. Until they exist, it buffers the first 10,000 events. */
   public void emit(Consumer<L> event) {
     List<L> known = listeners;
     if (known != null) {

@@ -19,7 +19,7 @@ public final class Logs {
     return named(type.getSimpleName());
   }
 
-  /** Escapes control characters. A cache's name may come from a request, and could forge a line. */
+  /** Escapes control characters, so that a cache name from a request cannot forge a log line. */
   public static String escaped(@Nullable Object text) {
     return StoreKey.of(String.valueOf(text)).toString();
   }

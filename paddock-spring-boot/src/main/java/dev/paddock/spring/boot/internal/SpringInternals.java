@@ -46,7 +46,7 @@ public final class SpringInternals {
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
   private static final int SCAN_BATCH = 1_000;
 
-  /** Spring Data Redis 4 added both this method and background writes. */
+  /** Whether this is Spring Data Redis 4+, which added {@code evict} and background writes. */
   private static final boolean HAS_BACKGROUND_WRITES =
       ClassUtils.hasMethod(RedisCacheWriter.class, "evict", String.class, byte[].class);
 

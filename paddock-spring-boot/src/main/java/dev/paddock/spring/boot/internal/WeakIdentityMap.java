@@ -18,7 +18,7 @@ public final class WeakIdentityMap<K, V> extends ConcurrentReferenceHashMap<K, V
 
   @Override
   protected int getHash(@Nullable Object key) {
-    // The map picks a segment by the high bits.
+    // Spread the hash, because the map picks a segment by the high bits.
     return System.identityHashCode(key) * 0x9E3779B9;
   }
 }

@@ -66,7 +66,10 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
-  /** Prefers the managers that already have the cache, because the others would create it. */
+  /**
+   * Returns the Redis caches with this name. It prefers the managers that already have one, because
+   * the others would create it.
+   */
   private List<Cache> caches() {
     List<CacheManager> onRedis =
         Beans.existing(beans, CacheManager.class).stream()

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Counts the events of protected caches for the report, which must work without Micrometer.
  *
  * <p>A load that a transaction runs for itself counts like any other, and causes no warning or
- * advice. Beside another load of its key, its meter has {@code cause=bypassed}.
+ * advice. If it overlaps another load of its key, its meter has {@code cause=bypassed}.
  */
 final class CacheCounts implements PaddockListener {
   private final Map<String, Counters> caches = new ConcurrentHashMap<>();

@@ -80,7 +80,7 @@ public final class PaddockEndpoint {
     this.hotKeys = hotKeys;
     this.leases = leases;
     this.allowsSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
-    // With "*", adding the dependency would publish keys without anybody having decided that.
+    // Exposure through "*" does not count, or merely adding the dependency would publish keys.
     this.showsKeys =
         Binder.get(beans.getBean("environment", Environment.class))
             .bind("management.endpoints.web.exposure.include", Bindable.listOf(String.class))
@@ -235,7 +235,10 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Key formats leave bytes as they are, so any key can be named by its text in the store. */
+  /**
+   * Invalidates a key given as its stored text. It passes bytes, which Paddock's key formats leave
+   * unchanged.
+   */
   @SuppressWarnings("unchecked")
   private static void invalidate(Cache<?, ?> cache, String key) {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));

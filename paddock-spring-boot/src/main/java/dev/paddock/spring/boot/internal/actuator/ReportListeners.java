@@ -8,7 +8,10 @@ import dev.paddock.HotKeys;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** The listeners behind the report. They cost an event per call, so they are imported on demand. */
+/**
+ * Registers the listeners that feed the report. They cost an event per call, so they are imported
+ * only if the endpoint or the report log is on.
+ */
 public final class ReportListeners {
   @Bean
   @ConditionalOnMissingBean

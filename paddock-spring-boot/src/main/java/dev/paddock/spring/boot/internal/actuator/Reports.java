@@ -87,7 +87,10 @@ final class Reports {
     return all;
   }
 
-  /** Reports on one of Paddock's own caches. One built in code has no name, and gets no advice. */
+  /**
+   * Reports on one of Paddock's own caches. If the cache was built in code, {@code name} is null
+   * and there is no advice, because properties do not apply to it.
+   */
   private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<Part> parts = List.of(new Part(paddock, cache));
@@ -101,7 +104,10 @@ final class Reports {
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
-  /** Reports on an adopted cache. Its engines share event counts, but not observe-mode counts. */
+  /**
+   * Reports on an adopted cache, which may have several engines. Events are counted per cache name,
+   * while observe-mode counts are per engine.
+   */
   private CacheReport adoptedReport(
       String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
     List<Part> parts =

@@ -39,7 +39,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     }
     ProxyFactory factory = new ProxyFactory(target);
     Class<?> type = target.getClass();
-    // Applications cast getNativeCache() to their own writer class.
+    // Subclass a custom writer if possible, because applications cast getNativeCache() to it.
     factory.setProxyTargetClass(
         !SpringInternals.isDefault(target)
             && !Modifier.isFinal(type.getModifiers())

@@ -54,7 +54,10 @@ public final class Adoption implements AutoCloseable {
 
   private final PaddockProperties properties;
 
-  /** Opens stores. The supplier may look up beans, and its function runs under the lock. */
+  /**
+   * Supplies the function that opens a store. The supplier may look up beans, but the function must
+   * not, because it runs under the lock.
+   */
   private final Supplier<Function<FactoryRoute, AdoptedStore>> opener;
 
   private final Interception interception;
@@ -308,7 +311,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Returns the engine for a cache-aside, or null while it has to work without one. */
+  /** Gets or opens the store for a cache-aside. Returns null if no store can be opened now. */
   public @Nullable AdoptedStore storeOf(RedisConnectionFactory given) {
     RedisConnectionFactory factory = stores.containsKey(given) ? given : interception.unwrap(given);
     AdoptedStore known = existingStore(factory);

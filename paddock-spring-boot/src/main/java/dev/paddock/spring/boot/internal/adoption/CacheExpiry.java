@@ -26,7 +26,10 @@ import org.springframework.util.ReflectionUtils;
 
 /** Determines the TTL of an adopted cache from the application's and Paddock's settings. */
 public final class CacheExpiry {
-  /** Null before Spring Data Redis 3.2, which added TTL functions and time-to-idle. */
+  /**
+   * The getter for a cache's TTL function. It is null before Spring Data Redis 3.2, which added TTL
+   * functions and time-to-idle.
+   */
   private static final @Nullable Method TTL_FUNCTION =
       ClassUtils.getMethodIfAvailable(RedisCacheConfiguration.class, "getTtlFunction");
 

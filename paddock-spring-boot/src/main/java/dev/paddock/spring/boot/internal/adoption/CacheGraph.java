@@ -135,7 +135,7 @@ public final class CacheGraph {
     try {
       return elements.stream().takeWhile(CacheGraph::isRelevant).toList();
     } catch (ConcurrentModificationException e) {
-      // Its caches are adopted when a method first uses them.
+      // Skipping the collection is safe: its caches are adopted when a method first uses them.
       return List.of();
     }
   }

@@ -41,7 +41,8 @@ public final class LockConfiguration {
       ObjectProvider<RedisConnectionFactory> factories) {
     RedisConnectionFactory found =
         properties.getLeases().getUri() == null ? factories.getIfUnique() : null;
-    // Unwrapping a lazy proxy looks its target up.
+    // Unwrap now, because a lazy proxy looks up its target bean, which the lock's builder must not
+    // do.
     RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
     return new DefaultLock(
         new ListenerBeans<>(beans, LeaseListener.class),

@@ -26,7 +26,10 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 public final class OutboxConfiguration {
   OutboxConfiguration() {}
 
-  /** Reads the property as a boolean: a property condition would take "off" for true. */
+  /**
+   * Matches if the outbox is enabled and supported. {@code ConditionalOnProperty} would misread
+   * values such as "off".
+   */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

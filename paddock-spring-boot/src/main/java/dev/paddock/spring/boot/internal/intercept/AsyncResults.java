@@ -36,7 +36,10 @@ import reactor.util.context.ContextView;
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 final class AsyncResults {
-  /** Nested calls complete each other on one stack, so a longer chain moves to another thread. */
+  /**
+   * How many nested calls may complete each other on one stack. A longer chain continues on another
+   * thread, to avoid a stack overflow.
+   */
   private static final int MAX_COMPLETIONS = 24;
 
   /** How many results this thread is completing. */
@@ -49,7 +52,10 @@ final class AsyncResults {
   /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
   private final boolean detached;
 
-  /** An invocation can proceed only once, so later subscribers reuse its publisher. */
+  /**
+   * Supplies the method's publisher. All subscribers share it, because an invocation can proceed
+   * only once.
+   */
   private final Supplier<Object> source;
 
   AsyncResults(

@@ -67,7 +67,8 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
         return classify(cache, own, name);
       }
     }
-    // Any other manager may put a local cache in front of one that it has yet to create.
+    // Other types of manager may use this local cache in front of a Redis cache that does not exist
+    // yet.
     return source instanceof CompositeCacheManager || source instanceof SimpleCacheManager
         ? classify(existing.get(0), new CacheGraph(existing.get(0)), name)
         : Verdict.UNKNOWN;
@@ -153,7 +154,9 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
         false);
   }
 
-  /** Assumes that a non-Redis manager without any caches creates them on demand. */
+  /**
+   * Guesses whether a manager creates non-Redis caches on demand, from its having no caches yet.
+   */
   private static boolean createsOtherCaches(CacheManager manager) {
     return !(manager instanceof NoOpCacheManager)
         && !reachesRedis(new CacheGraph(manager))

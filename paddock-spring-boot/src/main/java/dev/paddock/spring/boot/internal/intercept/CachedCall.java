@@ -93,7 +93,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     operations.add(operation);
   }
 
-  /** Runs a {@code beforeInvocation} eviction, and collects its keys for a second revocation. */
+  /**
+   * Runs a {@code beforeInvocation} eviction, and records its keys so that their leases can be
+   * revoked again after the method.
+   */
   void evictEarly(Runnable eviction) {
     CommitRevocations early = requireNonNullElseGet(earlyEvictions, CommitRevocations::new);
     early.collect(eviction);
@@ -119,7 +122,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return operations;
   }
 
-  /** Compares names and arguments, because nested proxies see different Method objects. */
+  /**
+   * Returns whether an invocation is this call. It compares the method name, arguments and target,
+   * because nested proxies see different Method objects.
+   */
   public boolean isCallOf(MethodInvocation invocation) {
     return invocation.getMethod().getName().equals(method.getName())
         && Arrays.equals(invocation.getArguments(), args)
@@ -142,7 +148,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return method;
   }
 
-  /** Describes the caller. The first call captures the trace, so it needs the caller's thread. */
+  /** Describes the caller. Call it first on the caller's thread, whose trace it captures. */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -195,7 +201,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     Operation operation = requireNonNull(current);
     if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
       addNative(cache, engine, key);
-      // The load reads the key itself, which also lets it serve and refresh a stale value.
+      // Skip the lookup where possible. The load reads the key itself, which also lets it serve and
+      // refresh a stale value.
       return async || (operations.size() == 1 && operation.caches().size() == 1)
           ? null
           : lookup.get();
@@ -277,7 +284,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     ProtectedEntry entry;
     try {
       if (bypass != null) {
-        // The observation must see a failure before the error handler can swallow it.
+        // Read the cache directly, so that observe mode sees a failure before the error handler
+        // swallows it.
         return observed.<Cache.ValueWrapper>lookUp(bypass, () -> cache.get(key));
       }
       Cache.ValueWrapper hit = foreign.read(key);
@@ -413,7 +421,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (takenOver) {
       TooManyLoadsException refused = refusal;
       if (refused != null) {
-        // After a lenient error handler, Spring would run the method without a permit.
+        // The load limit rejected this call, and the error handler swallowed that. Throw again, or
+        // the method would run without a permit.
         throw refused;
       }
       return run();
@@ -468,8 +477,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /**
-   * Reports the unprotected miss of a {@code sync} method. A protected cache is skipped, because an
-   * outage may be the cause.
+   * Reports the unprotected miss of a {@code sync} method, unless its cache is normally protected.
+   * In that case an outage may be the cause.
    */
   void reportIfUnadopted(Cache cache) {
     interceptor

@@ -47,7 +47,10 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     return method.getReturnType().isAssignableFrom(type);
   }
 
-  /** Returns a non-blocking revocation for any thread. An enclosing load keeps its lease. */
+  /**
+   * Returns an action that revokes the evicted keys' leases from any thread, without blocking. A
+   * load that encloses this call keeps its lease.
+   */
   private Supplier<CompletableFuture<?>> revocation() {
     OpenLoad load = OpenLoad.current();
     return load == null

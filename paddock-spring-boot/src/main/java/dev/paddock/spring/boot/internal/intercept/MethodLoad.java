@@ -88,7 +88,8 @@ final class MethodLoad {
     Executor executor = Runnable::run;
     for (SharedLoad load : loads) {
       OpenLoad own = load.granted();
-      // A reactive transaction ends with its subscriber.
+      // Keep loading for other waiters, unless the load uses the caller's reactive transaction,
+      // which ends with the cancellation.
       if (own != null && !caller.claimant().holdsConnection()) {
         unawaited.add(own.grant().unawaited());
         executor = Coordinator.of(own.engine()).executor();
@@ -281,7 +282,7 @@ final class MethodLoad {
 
   private List<Cache> otherCaches(Operation operation) {
     if (targets.stream().anyMatch(target -> target.entry.isRefresh())) {
-      // As after any hit, the other caches are left alone.
+      // A refresh starts from a hit, and Spring does not write to other caches after a hit.
       return List.of();
     }
     List<Cache> others = new ArrayList<>(operation.caches());

@@ -19,7 +19,7 @@ import org.springframework.cache.interceptor.CacheOperationInvoker;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Counts one call's method as a load of each observed cache that the call has missed. */
+/** Counts one run of a method as a load of each cache in observe mode that the call missed. */
 final class ObservedLoad {
   private volatile List<Observation> missed = List.of();
   private volatile boolean ran;
@@ -34,7 +34,7 @@ final class ObservedLoad {
     return missed.isEmpty();
   }
 
-  /** Runs a lookup in a cache that has no writer to count it. */
+  /** Runs a lookup in a coordinated cache, and counts it if the cache is in observe mode. */
   <T> @Nullable T lookUp(Bypass cache, Supplier<@Nullable T> lookup) {
     Observation counts = cache.observation();
     add(counts);

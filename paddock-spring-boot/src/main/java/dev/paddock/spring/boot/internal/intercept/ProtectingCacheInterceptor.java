@@ -115,7 +115,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     return call().lookUp(cache, key, false, () -> read(cache, key));
   }
 
-  /** The writer protects this call, unless a decorator splits it into a get and a put. */
+  /**
+   * Serves a blocking {@code sync} method. On an adopted cache, the cache writer protects the load,
+   * unless a decorator splits the call into a get and a put.
+   */
   @Override
   @SuppressWarnings("unchecked") // The cache holds the method's results.
   protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> method) {
@@ -129,7 +132,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
           : call.getOrLoad(foreign, key, () -> super.doGet(cache, key, loader));
     }
     if (OpenLoad.isDeeplyNested() && isBlockingCall() && isProtecting(cache)) {
-      // As a get and a put, the call takes less of the stack.
+      // Use a separate get and put, which need fewer stack frames per level of recursion.
       Cache.ValueWrapper hit = doGet(cache, key);
       return hit == null ? callUnchecked(method) : (T) hit.get();
     }

@@ -82,7 +82,10 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                     TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
   }
 
-  /** Returns whether a call can now open an engine without creating a bean. */
+  /**
+   * Tries to create the customizer beans now. Returns true if that worked, so that calls during
+   * startup can open an engine without creating a bean.
+   */
   public boolean prepareEarlyCalls() {
     return Beans.tryCreateEagerly(customizers);
   }

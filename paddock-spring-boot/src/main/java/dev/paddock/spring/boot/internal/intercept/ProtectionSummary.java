@@ -64,7 +64,10 @@ public final class ProtectionSummary {
   private final CacheClassifier classifier;
   private final Set<String> annotatedNames = new HashSet<>();
 
-  /** For each cache that methods read, a protected cache that is read before it, or else itself. */
+  /**
+   * Maps each cache to a protected cache that methods read before it, or to itself if some method
+   * reads no protected cache before it.
+   */
   private final Map<String, String> readFirst = new HashMap<>();
 
   private final Set<String> warned = ConcurrentHashMap.newKeySet();

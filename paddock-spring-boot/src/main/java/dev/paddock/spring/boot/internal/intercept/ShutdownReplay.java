@@ -92,7 +92,7 @@ public final class ShutdownReplay implements SmartLifecycle {
         Protection.adoptedStores(beans)
             .map(store -> StoreWriters.of(store).finishOnSpare(closers::add))
             .toArray(CompletableFuture[]::new);
-    // Each queue logs what it still holds when it is closed.
+    // A timeout needs no warning here, because each queue logs its unsent writes when it closes.
     Workers.awaitQuietly(CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), limit);
     closers.forEach(Runnable::run);
     Protection.adoptedStores(beans).forEach(store -> store.route().abandonConnecting());
@@ -105,11 +105,11 @@ public final class ShutdownReplay implements SmartLifecycle {
   private static CompletableFuture<?> finishLoads(AdoptedStore store) {
     FactoryRoute route = store.route();
     CompletableFuture<?> released = releaseLeases(store.paddock());
-    // Without a first reply there are no leases.
+    // Redis has never replied, so there are no leases to release.
     if (!route.hasReplied()) {
       return CompletableFuture.completedFuture(true);
     }
-    // Fills and releases in the background would otherwise leave their leases behind.
+    // Also wait for background fills and releases, which would otherwise leave their leases behind.
     return route.whileAnswering(
         CompletableFuture.allOf(released, route.idle()),
         Collections.max(List.of(store.commandTimeout(), MIN_SILENCE)));

@@ -8,8 +8,8 @@
  * <ul>
  *   <li>{@code ProtectingCacheInterceptor} takes over at the miss, with a {@code CachedCall} and
  *       its {@code MethodLoad}. {@code AsyncResults} adapts futures and publishers.
- *   <li>{@code EvictingMethod} stops the loads that began after a {@code beforeInvocation}
- *       eviction.
+ *   <li>{@code EvictingMethod} revokes the leases of loads that began after a {@code
+ *       beforeInvocation} eviction.
  *   <li>{@code HookedCache} supports older Spring versions, and {@code SyncCacheOperationSource} an
  *       application's own interceptor.
  *   <li>{@code ProtectionSummary}, {@code CacheClassifier} and {@code IneffectiveProperties} write

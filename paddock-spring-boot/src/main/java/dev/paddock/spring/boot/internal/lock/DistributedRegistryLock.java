@@ -6,13 +6,16 @@ package dev.paddock.spring.boot.internal.lock;
 
 import org.springframework.integration.support.locks.DistributedLock;
 
-/** Adds the interface that exists only in Spring Integration 7 and later. */
+/** A registry lock that also implements {@code DistributedLock} of Spring Integration 7+. */
 public final class DistributedRegistryLock extends RegistryLock implements DistributedLock {
   private DistributedRegistryLock(String name, RegistrySettings settings) {
     super(name, settings);
   }
 
-  /** Returns the superclass, so that the verifier does not load this class with the caller's. */
+  /**
+   * Creates a lock. The return type is the superclass, so that verifying the caller does not load
+   * this class on older Spring Integration versions.
+   */
   public static RegistryLock create(String name, RegistrySettings settings) {
     return new DistributedRegistryLock(name, settings);
   }

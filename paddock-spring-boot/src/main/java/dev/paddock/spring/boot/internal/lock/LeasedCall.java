@@ -40,7 +40,7 @@ final class LeasedCall {
   private final MethodInvocation invocation;
   private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
 
-  @SuppressWarnings("UnnecessaryLambda") // unwatch() needs the same instance.
+  @SuppressWarnings("UnnecessaryLambda") // Removing the listener needs the same instance.
   private final Runnable onLoss = () -> lost.complete(true);
 
   LeasedCall(

@@ -59,7 +59,10 @@ public final class LeasedProxyCheck
             .toList();
   }
 
-  /** Runs before the bean is proxied, so that Spring can still resolve a cycle with the lock. */
+  /**
+   * Rejects leased lifecycle methods, and looks up the lock. This happens before the bean is
+   * proxied, so that Spring can still resolve a dependency cycle with the lock.
+   */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
     List<Method> methods =

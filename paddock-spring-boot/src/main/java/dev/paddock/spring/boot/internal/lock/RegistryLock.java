@@ -230,7 +230,10 @@ public class RegistryLock implements Lock {
     return "Lock[" + name + "]";
   }
 
-  /** One thread's ownership. Its timer keeps the lock reachable while it is held. */
+  /**
+   * One thread's hold on the lock. The timer that checks whether the thread is alive also keeps the
+   * lock from being garbage collected.
+   */
   private final class Hold {
     final Thread thread = Thread.currentThread();
     final CountDownLatch ended = new CountDownLatch(1);

@@ -15,8 +15,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acquires the lease for one {@code @Leased} call, and retries while the store is failing. A
- * refusal is never retried, because the job would run again after its holder.
+ * Acquires the lease for one {@code @Leased} call, and retries while the store is failing. It does
+ * not retry once the store has answered that the lock is taken, because the job would then run a
+ * second time after the holder has finished.
  */
 final class RetryingAcquisition {
   private final LeaseLock lock;

@@ -57,7 +57,10 @@ public final class SharedLease implements WorkScope.Sharing {
     this.lease = lease;
   }
 
-  /** Compares the lock as well as the name, because an adapter may use a different store. */
+  /**
+   * Returns whether this lease has the given name and comes from the given {@code LeaseLock}. The
+   * name is not enough, because an adapter may use a different store.
+   */
   boolean isFor(LeaseLock lock, String name) {
     return source.equals(lock) && lease.name().equals(name);
   }

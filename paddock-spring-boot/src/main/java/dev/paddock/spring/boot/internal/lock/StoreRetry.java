@@ -58,7 +58,7 @@ public final class StoreRetry {
             .join();
   }
 
-  /** Repeats an extension until the store answers. */
+  /** Repeats an extension until the store answers, for up to 10 seconds. */
   public static ExtensionOutcome extend(Supplier<ExtensionOutcome> extension) {
     StoreRetry retry = new StoreRetry();
     ExtensionOutcome outcome;
@@ -69,8 +69,8 @@ public final class StoreRetry {
   }
 
   /**
-   * Waits until a release has reached the store. The engine's background retries stop when the lock
-   * is closed, which may be the application's next step.
+   * Waits up to 10 seconds for a release to reach the store. The engine's background retries stop
+   * when the lock is closed, which may be the application's next step.
    *
    * @param hold how long the store may keep the lease after the release
    */

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 final class Timers {
   private Timers() {}
 
-  /** Runs a task that does not block. Cancelling the result frees the timer. */
+  /** Runs a task after a delay. The task must not block. Cancelling the result cancels the task. */
   static Future<?> after(Duration delay, Runnable task) {
     CompletableFuture<Boolean> timer = new CompletableFuture<>();
     var unused = timer.thenRun(task);

@@ -40,7 +40,7 @@ public final class CacheMethods {
     return Set.copyOf(types.keySet());
   }
 
-  /** Validates the value types that have been declared so far. */
+  /** Creates the codecs of the value types that have been declared so far. */
   void check() {
     types.values().forEach(ValueTypes::check);
   }

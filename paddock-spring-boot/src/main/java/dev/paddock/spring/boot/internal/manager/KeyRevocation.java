@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stops the running loads of one key in Paddock's own manager, by invalidating it. A key that has a
- * fresh value is skipped, so that a put by the evicting method survives.
+ * Revokes the lease of one key in Paddock's own manager, by invalidating it. A key that has a fresh
+ * value is skipped, so that a put by the evicting method survives.
  */
 record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitRevocations.Target {
   private static final long MAX_WAIT_SECONDS = 1;

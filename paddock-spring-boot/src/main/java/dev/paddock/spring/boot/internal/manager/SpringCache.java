@@ -502,7 +502,7 @@ public final class SpringCache implements Cache, NativeCaching {
     } else {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
       if (check != null) {
-        // A put that fails invalidates the key by itself.
+        // A put that threw needs no such check, because the engine then invalidates the key.
         check.afterPut(() -> invalidateInBackground(bound));
       }
     }
@@ -573,7 +573,10 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /** Evicts now and again after the commit, since others may load the old value in between. */
+  /**
+   * Evicts immediately. If the transaction defers writes, it evicts again after the commit, since
+   * others may load the old value in between.
+   */
   @Override
   public boolean evictIfPresent(Object key) {
     if (recordInOutbox(key)) {
@@ -609,7 +612,7 @@ public final class SpringCache implements Cache, NativeCaching {
     }
   }
 
-  /** Names the values that a clear on this thread covers. */
+  /** Returns an ID for this cache and the thread's key prefix, which is what a clear covers. */
   private String scope() {
     return name + "\n" + policy.prefixTag.get();
   }
@@ -629,7 +632,7 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /** Clears immediately, and again after the commit, like {@link #evictIfPresent}. */
+  /** Clears immediately, and again after the commit if the transaction defers writes. */
   @Override
   public boolean invalidate() {
     if (recordInOutbox(null)) {

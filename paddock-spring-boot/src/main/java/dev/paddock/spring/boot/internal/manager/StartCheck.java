@@ -10,7 +10,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.env.Environment;
 
-/** Creates and validates the caches of annotated methods once all singletons exist. */
+/** Creates the caches of annotated methods, and their codecs, once all singletons exist. */
 public final class StartCheck implements SmartInitializingSingleton {
 
   private final CacheMethods methods;

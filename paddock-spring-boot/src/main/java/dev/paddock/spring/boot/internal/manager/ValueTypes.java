@@ -104,7 +104,7 @@ public final class ValueTypes implements Codec<Object> {
     BASIC.forEach(this::encoding);
   }
 
-  /** Must be called before the cache is used. */
+  /** Sets the codecs and the application's packages. Call it before the cache is used. */
   void open(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
     classes.useApplication(loader, packages);
     version = schemaVersion;
@@ -173,7 +173,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /** Returns an empty payload, which readers treat as a miss, if the value can't be stored. */
+  /** Encodes a value. If it can't be stored, returns an empty payload, which reads as a miss. */
   @Override
   public byte[] encode(Object value) {
     try {
@@ -333,7 +333,8 @@ public final class ValueTypes implements Codec<Object> {
       warnings.once(message, message);
       throw new CodecException(message, null);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
-      // The cause may quote the value. A set that contains itself overflows the stack.
+      // Omit the cause, which may quote the value. A StackOverflowError comes from a set that
+      // contains itself.
       throw new CodecException("the payload is malformed: " + e.getClass().getName(), null);
     }
   }

@@ -205,7 +205,10 @@ public final class CacheOptions {
 
   private CacheOptions() {}
 
-  /** Escapes colons, so that cache "a:b" can't collide with key "b:1" of cache "a". */
+  /**
+   * Returns a cache's name in the engine. It shortens long names, and escapes colons so that cache
+   * "a:b" can't collide with key "b:1" of cache "a".
+   */
   public static String engineName(String name) {
     String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
     if (escaped.length() <= NAME_MAX) {
@@ -360,10 +363,10 @@ public final class CacheOptions {
   }
 
   /**
-   * Ignores an invalid value from an environment variable or a refresh, so that the next value
-   * applies.
+   * Drops an invalid value that came from an environment variable or a Spring Cloud refresh, so
+   * that the value with the next lower precedence applies.
    *
-   * @throws InvalidPropertyException if the application was started with that property
+   * @throws InvalidPropertyException if the value came from any other source
    */
   static <T> void reject(
       String cache,

@@ -21,7 +21,7 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   /**
    * An environment variable that sets one property.
    *
-   * @param cache the {@link #normalize} of the names that it applies to
+   * @param cache the {@linkplain #normalize normalized} cache name
    */
   public record Variable(String name, String cache, CacheSettings settings) {}
 

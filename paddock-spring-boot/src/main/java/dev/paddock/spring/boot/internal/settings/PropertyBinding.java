@@ -298,10 +298,12 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       }
     }
 
-    /** Returns whether the variable names a cache and one of its properties. */
+    /**
+     * Records a variable that sets a property of one cache. Returns false for any other variable.
+     */
     private boolean readCacheVariable(
         String name, String value, NamedSettings caches, List<ConfigurationPropertySource> above) {
-      // Like Spring, this prefers the shortest cache name.
+      // Try each underscore as the end of the cache name. As in Spring, the shortest name wins.
       for (int end = name.startsWith(CACHES) ? name.indexOf('_', CACHES.length()) : -1;
           end > 0;
           end = name.indexOf('_', end + 1)) {

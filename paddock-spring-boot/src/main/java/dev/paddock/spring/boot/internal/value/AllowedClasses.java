@@ -80,7 +80,8 @@ public final class AllowedClasses {
       }
       visitClass(raw);
     } else if (signature) {
-      // A variable in a field is covered by the type arguments of its owner.
+      // Resolve type variables only in method signatures. Those in fields are covered by the type
+      // arguments of the field's owner.
       visit(ResolvableType.forType(type).toClass(), false);
     }
   }

@@ -110,7 +110,8 @@ public final class TreeReader {
   }
 
   /**
-   * Returns false if filling must wait, because keys in a cycle can't be hashed or compared yet.
+   * Fills a collection. Returns false if it defers that, because keys in a reference cycle can't be
+   * hashed or compared yet.
    */
   private boolean fill(Object container, List<?> nodes) {
     List<@Nullable Object> items = new ArrayList<>(nodes.size());

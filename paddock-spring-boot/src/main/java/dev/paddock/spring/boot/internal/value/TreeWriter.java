@@ -174,7 +174,7 @@ public final class TreeWriter {
     for (int i = 0; i < items.size(); i++) {
       items.set(i, node(items.get(i)));
     }
-    // These maps have no order-preserving variant to fall back on.
+    // Ignore order when comparing these maps, because a copy of them cannot preserve it.
     boolean unordered = container instanceof ConcurrentHashMap || container instanceof Hashtable;
     return comparing && unordered ? Container.fill(new HashMap<>(), items) : items;
   }
