@@ -47,10 +47,7 @@ final class WorkerPool implements Executor {
     }
   }
 
-  /**
-   * Makes sure that queued tasks get a worker. Returns false if starting one was rejected because
-   * of a shutdown.
-   */
+  /** Makes sure that queued tasks get a worker. Returns false if a shutdown prevents that. */
   private boolean signal() {
     try {
       if (workers.get() >= limit) {

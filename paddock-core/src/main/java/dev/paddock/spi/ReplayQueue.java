@@ -242,8 +242,7 @@ public final class ReplayQueue<T> {
   public CompletableFuture<Void> flush() {
     lock.lock();
     try {
-      // If the attempt in progress fails, try once more: it may have been sent before the store
-      // recovered.
+      // Resend attempts in progress, which may have been lost before the store recovered.
       entries.replaceAll(
           (target, old) -> old.attempt == null ? old : new Entry(target, old.rank, old.send));
     } finally {

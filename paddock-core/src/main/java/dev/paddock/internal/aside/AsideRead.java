@@ -34,10 +34,7 @@ final class AsideRead<V, E extends Exception> {
   private final Coordinator coordinator;
   private final ValueLoader<? extends V, E> loader;
 
-  /**
-   * Whether the first read was a miss rather than an error. Without Paddock, the application would
-   * store its value only after a miss.
-   */
+  /** Whether the first read missed. After an error, code without Paddock would store nothing. */
   private boolean missed;
 
   AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {

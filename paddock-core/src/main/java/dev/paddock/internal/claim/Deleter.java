@@ -73,15 +73,10 @@ public interface Deleter {
     return revoke(List.of(key));
   }
 
-  /**
-   * Deletes the lease records of the matching keys and of their signal keys, except for those that
-   * {@code spared} accepts.
-   */
+  /** Deletes the leases of the matching keys and their signal keys, except spared ones. */
   CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
 
-  /**
-   * Deletes a key's value, its lease record and that of its signal key, in one command if possible.
-   */
+  /** Deletes a value and the leases of its key and signal key, in one command if possible. */
   default CompletionStage<?> evict(KeyRange key) {
     return revoke(List.of(key, key.twin())).thenCompose(revoked -> delete(key.bytes(), null));
   }

@@ -27,10 +27,7 @@ public non-sealed interface Grant extends Claim.Answer {
     FAILED,
     /** The store gave no lease because it failed or is full. The caller may write the value. */
     UNPROTECTED,
-    /**
-     * No write was attempted, because another load held the lease or the value was not meant to be
-     * cached.
-     */
+    /** Nothing was written, for example because another load held the lease. */
     SKIPPED
   }
 

@@ -6,10 +6,7 @@ package dev.paddock.internal.claim;
 
 /** Counts the nested loads on the current thread, whether the engine or a caller runs them. */
 public final class LoadDepth {
-  /**
-   * The depth. It is a plain Integer, so that a pooled thread does not keep the application's class
-   * loader alive.
-   */
+  /** Holds a plain Integer, so that pooled threads do not pin the application's class loader. */
   private static final ThreadLocal<Integer> DEPTH = ThreadLocal.withInitial(() -> 0);
 
   private LoadDepth() {}

@@ -53,9 +53,7 @@ public final class Observation {
   private final AtomicLong windowStartNanos;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
-  /**
-   * Whether sampling is suspended until a read succeeds, because its extra reads could time out.
-   */
+  /** Whether sampling waits for a successful read, because its own reads could time out. */
   private volatile boolean failing = true;
 
   public Observation(LongSupplier clock) {

@@ -62,10 +62,7 @@ public interface AppKey<V> {
   /** Returns whether the application has set {@code maxWait}, and so expects its exception. */
   boolean hasMaxWait();
 
-  /**
-   * Returns access to a value that only the application can read, or null if the engine reads it
-   * itself.
-   */
+  /** Returns the application's access to the value, or null if the engine reads it itself. */
   default @Nullable Signals<V> signals() {
     return null;
   }

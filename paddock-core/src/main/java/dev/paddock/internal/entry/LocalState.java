@@ -40,10 +40,7 @@ public final class LocalState<K, V> implements ChangeListener {
   private final ExpiringMap<LoadedValue<V>> outageValues;
   private final ExpiringMap<Failure> failures;
 
-  /**
-   * Invalidation counters, indexed by key hash. They are created at the first invalidation, so that
-   * an idle cache stays small.
-   */
+  /** Invalidation counters by key hash. Created lazily, so that an idle cache stays small. */
   private volatile @Nullable AtomicLongArray stripes;
 
   private final AtomicLong generation = new AtomicLong();
@@ -128,10 +125,7 @@ public final class LocalState<K, V> implements ChangeListener {
     return outageValues.get(key);
   }
 
-  /**
-   * Keeps a value locally that the store could not accept, unless the key has been invalidated
-   * since {@code stamp} was taken.
-   */
+  /** Keeps a value that the store could not accept, unless its key was invalidated meanwhile. */
   public void keepForOutage(StoreKey key, long stamp, LoadedValue<V> loaded, long freshMillis) {
     long nanos = Math.min(config.outageTimeToLive().toNanos(), freshMillis * 1_000_000L);
     EntryCoder.Payload payload = loaded.payload();

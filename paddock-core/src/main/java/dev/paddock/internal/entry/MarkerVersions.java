@@ -44,10 +44,7 @@ final class MarkerVersions {
   private final Cache<String, Seen> tags =
       Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
 
-  /**
-   * The cache's full log of tag invalidations. It is fetched only for tagged values that have no
-   * marker versions.
-   */
+  /** The full log of tag invalidations, fetched only for values without marker versions. */
   private volatile @Nullable TagLog wholeLog;
 
   MarkerVersions(Environment env, Barriers barriers) {

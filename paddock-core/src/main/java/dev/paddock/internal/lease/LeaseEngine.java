@@ -525,10 +525,7 @@ public final class LeaseEngine {
     }
   }
 
-  /**
-   * Fails an attempt with an exception, because an empty result would wrongly suggest that another
-   * owner holds the lock.
-   */
+  /** Fails an attempt, because an empty result would imply that another owner holds the lock. */
   private void failAcquire(String name, String why, StoreCallback<Answer> answer) {
     gateway.fail(
         "ACQUIRE",

@@ -79,10 +79,7 @@ public final class EngineContext {
             Limits.millisRoundedUp(options.commandTimeout()));
   }
 
-  /**
-   * Returns a context for another store, which shares this one's environment, listeners, problems
-   * and lifecycle.
-   */
+  /** Returns a context for another store, with the same environment, listeners and lifecycle. */
   public EngineContext on(FillStore store) {
     return new EngineContext(env, store, options, wording, events, problems, closed, stopped);
   }
