@@ -28,19 +28,16 @@ public final class OutboxSettings {
    */
   private List<String> schemas = List.of();
 
-  /**
-   * Name that separates this application's rows from others in the same table:
-   * spring.application.name by default.
-   */
+  /** Name that marks this application's rows: spring.application.name by default. */
   private @Nullable String name;
 
   /** Table name: paddock_outbox by default. */
   private @Nullable String table;
 
-  /** How long a row is kept after its eviction has been delivered: 10m by default. */
+  /** How long the rows of delivered evictions are kept: 10m by default. */
   private @Nullable Duration retention;
 
-  /** Time between polls of the table for undelivered evictions: 500ms by default. */
+  /** Time between polls of the outbox table: 500ms by default. */
   private @Nullable Duration pollInterval;
 
   public OutboxSettings() {}
@@ -87,10 +84,7 @@ public final class OutboxSettings {
     this.schemas = List.copyOf(schemas);
   }
 
-  /**
-   * {@code name}: Name that separates this application's rows from others in the same table:
-   * spring.application.name by default.
-   */
+  /** {@code name}: Name that marks this application's rows: spring.application.name by default. */
   public @Nullable String getName() {
     return name;
   }
@@ -108,10 +102,7 @@ public final class OutboxSettings {
     this.table = table;
   }
 
-  /**
-   * {@code retention}: How long a row is kept after its eviction has been delivered: 10m by
-   * default.
-   */
+  /** {@code retention}: How long the rows of delivered evictions are kept: 10m by default. */
   public @Nullable Duration getRetention() {
     return retention;
   }
@@ -120,10 +111,7 @@ public final class OutboxSettings {
     this.retention = retention;
   }
 
-  /**
-   * {@code poll-interval}: Time between polls of the table for undelivered evictions: 500ms by
-   * default.
-   */
+  /** {@code poll-interval}: Time between polls of the outbox table: 500ms by default. */
   public @Nullable Duration getPollInterval() {
     return pollInterval;
   }

@@ -300,10 +300,7 @@ public final class PaddockAutoConfiguration {
     };
   }
 
-  /**
-   * Matches unless {@code paddock.enabled} is false. {@code ConditionalOnProperty} would misread
-   * values such as "off".
-   */
+  /** Reads {@code paddock.enabled} as a boolean, since a property condition misreads "off". */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

@@ -35,7 +35,7 @@ public final class PaddockProperties {
   /** Enable Paddock, including its locks, TTLs and outbox: true by default. */
   private boolean enabled = true;
 
-  /** Time limit for connecting to Redis or the lock store: 1 ms to 1 day, 10s by default. */
+  /** Time limit for connecting: 1 ms to 1 day, 10s by default. */
   private @Nullable Duration connectTimeout;
 
   /** How long a command waits without progress from Redis: 1 ms to 1 day, 1s by default. */
@@ -62,10 +62,7 @@ public final class PaddockProperties {
   /** How often the report of all caches is logged: 1s or more, never by default. */
   private @Nullable Duration reportInterval;
 
-  /**
-   * Allow stampede protection to be switched on and off through the actuator endpoint: false by
-   * default.
-   */
+  /** Let the actuator endpoint switch protection on and off: false by default. */
   private boolean allowEndpointSwitch;
 
   /**
@@ -109,10 +106,7 @@ public final class PaddockProperties {
     this.enabled = enabled;
   }
 
-  /**
-   * {@code connect-timeout}: Time limit for connecting to Redis or the lock store: 1 ms to 1 day,
-   * 10s by default.
-   */
+  /** {@code connect-timeout}: Time limit for connecting: 1 ms to 1 day, 10s by default. */
   public @Nullable Duration getConnectTimeout() {
     return connectTimeout;
   }
@@ -155,8 +149,8 @@ public final class PaddockProperties {
   }
 
   /**
-   * {@code allow-endpoint-switch}: Allow stampede protection to be switched on and off through the
-   * actuator endpoint: false by default.
+   * {@code allow-endpoint-switch}: Let the actuator endpoint switch protection on and off: false by
+   * default.
    */
   public boolean isAllowEndpointSwitch() {
     return allowEndpointSwitch;
@@ -231,17 +225,14 @@ public final class PaddockProperties {
     return defaults;
   }
 
-  /** Returns the settings of individual caches, by name. */
   public Map<String, NamedCacheSettings> getCaches() {
     return caches;
   }
 
-  /** Returns the settings of distributed locks. */
   public LeaseSettings getLeases() {
     return leases;
   }
 
-  /** Returns the fleet-wide load limits by name. */
   public Map<String, LoadLimitSettings> getLoadLimits() {
     return loadLimits;
   }
@@ -304,7 +295,7 @@ public final class PaddockProperties {
     /** Prefix of the lock names of methods annotated with Leased: empty by default. */
     private String namePrefix = "";
 
-    /** Name under which this process is shown as a lock's holder: host:pid by default. */
+    /** Name shown for this process as a lock's holder: host:pid by default. */
     private @Nullable String holder;
 
     /**
@@ -315,10 +306,7 @@ public final class PaddockProperties {
 
     public LeaseSettings() {}
 
-    /**
-     * {@code holder}: Name under which this process is shown as a lock's holder: host:pid by
-     * default.
-     */
+    /** {@code holder}: Name shown for this process as a lock's holder: host:pid by default. */
     public @Nullable String getHolder() {
       return holder;
     }
@@ -508,9 +496,7 @@ public final class PaddockProperties {
      */
     private @Nullable List<Class<? extends Throwable>> overloadExceptions;
 
-    /**
-     * How long after a key's eviction its loaded values are not stored: 0 to 1 day, 0 by default.
-     */
+    /** How long after an eviction loads are not stored: 0 to 1 day, 0 by default. */
     private @Nullable Duration holdOff;
 
     /**
@@ -519,16 +505,10 @@ public final class PaddockProperties {
      */
     private @Nullable Duration outageTimeToLive;
 
-    /**
-     * Maximum number of concurrent loads of the cache in each process: 1 or more, no limit by
-     * default.
-     */
+    /** Maximum number of concurrent loads per process: 1 or more, no limit by default. */
     private @Nullable Integer maxConcurrentLoads;
 
-    /**
-     * Maximum number of loads that wait because a concurrency limit is reached: 0 or more, 1000 by
-     * default.
-     */
+    /** Maximum number of loads waiting at a concurrency limit: 0 or more, 1000 by default. */
     private @Nullable Integer maxQueuedLoads;
 
     /** Redis key prefix: 0 to 200 characters, Spring's prefix or empty by default. */
@@ -860,8 +840,7 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code hold-off}: How long after a key's eviction its loaded values are not stored: 0 to 1
-     * day, 0 by default.
+     * {@code hold-off}: How long after an eviction loads are not stored: 0 to 1 day, 0 by default.
      */
     public @Nullable Duration getHoldOff() {
       return holdOff;
@@ -884,8 +863,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code max-concurrent-loads}: Maximum number of concurrent loads of the cache in each
-     * process: 1 or more, no limit by default.
+     * {@code max-concurrent-loads}: Maximum number of concurrent loads per process: 1 or more, no
+     * limit by default.
      */
     public @Nullable Integer getMaxConcurrentLoads() {
       return maxConcurrentLoads;
@@ -896,8 +875,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code max-queued-loads}: Maximum number of loads that wait because a concurrency limit is
-     * reached: 0 or more, 1000 by default.
+     * {@code max-queued-loads}: Maximum number of loads waiting at a concurrency limit: 0 or more,
+     * 1000 by default.
      */
     public @Nullable Integer getMaxQueuedLoads() {
       return maxQueuedLoads;

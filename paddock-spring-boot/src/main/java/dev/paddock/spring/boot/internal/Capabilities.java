@@ -72,10 +72,7 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /**
-   * Describes a writer method that Paddock does not know. A write through such a method would not
-   * stop a running load from storing an outdated value.
-   */
+  /** Describes any writer method that Paddock does not know, and so could not intercept. */
   static Optional<String> unknownCommand(Class<?> writer) {
     Set<String> known =
         Set.of(

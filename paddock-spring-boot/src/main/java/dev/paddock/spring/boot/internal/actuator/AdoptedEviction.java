@@ -66,10 +66,7 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
-  /**
-   * Returns the Redis caches with this name. It prefers the managers that already have one, because
-   * the others would create it.
-   */
+  /** Finds the named caches, preferring managers that have one, since others would create it. */
   private List<Cache> caches() {
     List<CacheManager> onRedis =
         Beans.existing(beans, CacheManager.class).stream()

@@ -235,10 +235,7 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /**
-   * Invalidates a key given as its stored text. It passes bytes, which Paddock's key formats leave
-   * unchanged.
-   */
+  /** Invalidates a key by its stored text, passed as bytes so that it is not formatted again. */
   @SuppressWarnings("unchecked")
   private static void invalidate(Cache<?, ?> cache, String key) {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));

@@ -8,10 +8,7 @@ import dev.paddock.HotKeys;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/**
- * Registers the listeners that feed the report. They cost an event per call, so they are imported
- * only if the endpoint or the report log is on.
- */
+/** Registers the report's listeners. Imported only if needed, as they cost an event per call. */
 public final class ReportListeners {
   @Bean
   @ConditionalOnMissingBean

@@ -87,10 +87,7 @@ final class Reports {
     return all;
   }
 
-  /**
-   * Reports on one of Paddock's own caches. If the cache was built in code, {@code name} is null
-   * and there is no advice, because properties do not apply to it.
-   */
+  /** Reports on one of Paddock's own caches. {@code name} is null for a cache built in code. */
   private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<Part> parts = List.of(new Part(paddock, cache));
@@ -104,10 +101,7 @@ final class Reports {
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
-  /**
-   * Reports on an adopted cache, which may have several engines. Events are counted per cache name,
-   * while observe-mode counts are per engine.
-   */
+  /** Reports on an adopted cache, adding up the counts of all its engines. */
   private CacheReport adoptedReport(
       String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
     List<Part> parts =

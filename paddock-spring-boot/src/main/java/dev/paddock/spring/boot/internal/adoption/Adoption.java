@@ -327,7 +327,6 @@ public final class Adoption implements AutoCloseable {
     return store;
   }
 
-  /** Returns why a writer could not be adopted, or null. */
   public @Nullable String refusal(RedisCacheWriter writer) {
     return refusals.get(unwrapped(writer).getClass());
   }

@@ -26,10 +26,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** Determines the TTL of an adopted cache from the application's and Paddock's settings. */
 public final class CacheExpiry {
-  /**
-   * The getter for a cache's TTL function. It is null before Spring Data Redis 3.2, which added TTL
-   * functions and time-to-idle.
-   */
+  /** The getter of a cache's TTL function, or null before Spring Data Redis 3.2. */
   private static final @Nullable Method TTL_FUNCTION =
       ClassUtils.getMethodIfAvailable(RedisCacheConfiguration.class, "getTtlFunction");
 
@@ -77,7 +74,6 @@ public final class CacheExpiry {
     return TTL_FUNCTION != null && configuration.isTimeToIdleEnabled();
   }
 
-  /** Returns why a cache of these managers can never be refreshed early, or null. */
   public static @Nullable String obstacle(List<?> managers, String name, AdoptedOptions options) {
     // With several managers, it is not known here which one a method uses.
     List<@Nullable String> obstacles = new ArrayList<>();

@@ -34,7 +34,6 @@ public final class CacheNames {
     this.modes = modes;
   }
 
-  /** Notes the caches that an annotation's names were resolved to. */
   public void learn(Set<String> names, Collection<? extends Cache> caches) {
     if (names.size() != caches.size()) {
       return;

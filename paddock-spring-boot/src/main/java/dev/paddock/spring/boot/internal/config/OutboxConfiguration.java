@@ -26,10 +26,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 public final class OutboxConfiguration {
   OutboxConfiguration() {}
 
-  /**
-   * Matches if the outbox is enabled and supported. {@code ConditionalOnProperty} would misread
-   * values such as "off".
-   */
+  /** Reads the property as a boolean, because a property condition would misread "off". */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

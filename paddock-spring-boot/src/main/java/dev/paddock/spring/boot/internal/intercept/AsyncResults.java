@@ -36,10 +36,7 @@ import reactor.util.context.ContextView;
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 final class AsyncResults {
-  /**
-   * How many nested calls may complete each other on one stack. A longer chain continues on another
-   * thread, to avoid a stack overflow.
-   */
+  /** How many nested calls may complete on one stack before the rest move to another thread. */
   private static final int MAX_COMPLETIONS = 24;
 
   /** How many results this thread is completing. */
@@ -52,10 +49,7 @@ final class AsyncResults {
   /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
   private final boolean detached;
 
-  /**
-   * Supplies the method's publisher. All subscribers share it, because an invocation can proceed
-   * only once.
-   */
+  /** The method's publisher, shared by all subscribers because an invocation proceeds once. */
   private final Supplier<Object> source;
 
   AsyncResults(

@@ -93,10 +93,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     operations.add(operation);
   }
 
-  /**
-   * Runs a {@code beforeInvocation} eviction, and records its keys so that their leases can be
-   * revoked again after the method.
-   */
+  /** Runs an eviction, and records its keys to revoke their leases again after the method. */
   void evictEarly(Runnable eviction) {
     CommitRevocations early = requireNonNullElseGet(earlyEvictions, CommitRevocations::new);
     early.collect(eviction);

@@ -44,10 +44,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
     return bean instanceof CacheManager manager && isRequested() ? proxies.around(manager) : bean;
   }
 
-  /**
-   * Returns whether any cache is to be coordinated. It reads a copy of the properties, because it
-   * may be too early to create their bean.
-   */
+  /** Returns whether the properties ask for any cache to be coordinated. */
   private boolean isRequested() {
     return ForeignCaches.requestedBy(properties()) != null;
   }

@@ -40,7 +40,6 @@ public final class CacheMethods {
     return Set.copyOf(types.keySet());
   }
 
-  /** Creates the codecs of the value types that have been declared so far. */
   void check() {
     types.values().forEach(ValueTypes::check);
   }

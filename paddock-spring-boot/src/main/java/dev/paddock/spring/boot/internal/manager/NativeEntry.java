@@ -57,7 +57,6 @@ public final class NativeEntry implements ProtectedEntry {
     }
   }
 
-  /** Returns whether the cache is configured to run blocking methods on other threads. */
   public boolean loadsElsewhere() {
     return loadsElsewhere(engine.configuration());
   }

@@ -336,7 +336,6 @@ public final class CacheOptions {
         .findFirst();
   }
 
-  /** Returns whether a cache has properties of its own. */
   public static boolean isConfigured(String cache, PaddockProperties properties) {
     return properties.getCaches().containsKey(cache)
         || !NamedSettings.variables(cache, properties).isEmpty();

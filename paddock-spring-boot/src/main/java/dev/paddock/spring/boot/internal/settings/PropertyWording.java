@@ -78,7 +78,6 @@ public class PropertyWording extends Wording {
         + failedWrites(" Puts and evictions fail, and go to the CacheErrorHandler.");
   }
 
-  /** Returns the text, unless failed writes return normally. */
   protected final String failedWrites(String text) {
     return CacheOptions.get(cache.get(), properties, CacheSettings::getReturnWhenQueued)
             .orElse(false)
