@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a Redis outage, during which Spring's writers do not wait for their deliveries. An outage
- * begins when a delivery fails slowly while no other succeeds, and ends when Redis responds again.
+ * Detects a Redis outage, during which threads that commit a Spring transaction do not wait for its
+ * rows to be delivered. An outage begins when a delivery fails slowly while no other succeeds, and
+ * ends when Redis responds again.
  */
 final class DeliveryOutage {
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -35,7 +36,7 @@ final class DeliveryOutage {
     return ping != null;
   }
 
-  /** Starts or ends an outage according to how many rows a writer's delivery confirms. */
+  /** Watches a delivery. Any confirmed row ends an outage, and a slow failure may start one. */
   CompletableFuture<Integer> observe(
       CompletableFuture<Integer> delivery, Supplier<CompletionStage<?>> pingItsServer) {
     long before = successes.get();

@@ -186,9 +186,9 @@ public final class FencedRow {
    *     constraint
    */
   public FenceOutcome claim(Connection connection, Lease lease, List<?> key) throws SQLException {
-    // A missing row is inserted, because a stale holder's insert must meet the token. Older
-    // versions would ignore a second table, and a gap lock needs InnoDB and ends at the commit.
-    // NOT NULL columns get no invented values, because those would be read as data.
+    // A missing row is inserted, because otherwise a stale holder could still insert it. Older
+    // Paddock versions would ignore a token in a second table, and a gap lock needs InnoDB and ends
+    // at the commit. NOT NULL columns get no invented values, because those would be read as data.
     try {
       return fenceOnly.write(connection, lease, key, List.of());
     } catch (SQLException e) {
@@ -325,7 +325,8 @@ public final class FencedRow {
       }
       throw e;
     }
-    // Update counts depend on driver settings. A locking read does not start a snapshot.
+    // Read the outcome back, because update counts depend on driver settings. Use a locking read,
+    // which does not start a snapshot.
     Fence fence = fence(connection, key, true);
     if (fence == null || fence.token() < token) {
       return null;

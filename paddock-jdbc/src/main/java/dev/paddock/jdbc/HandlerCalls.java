@@ -69,7 +69,7 @@ final class HandlerCalls {
     return call.done;
   }
 
-  /** Returns this call, an equal one that waits, or null if the queue is full. */
+  /** Queues the call unless an equal one is waiting. Returns the queued call, or null if full. */
   private @Nullable Call enqueue(Call call) {
     lock.lock();
     try {

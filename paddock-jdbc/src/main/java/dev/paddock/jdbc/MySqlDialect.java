@@ -13,7 +13,10 @@ import java.util.stream.Stream;
 
 /** SQL and error codes that are specific to MySQL and MariaDB. */
 final class MySqlDialect {
-  /** Compares names exactly. Each server executes its own comment; other databases skip both. */
+  /**
+   * A collation that compares names exactly. MySQL executes the first SQL comment and MariaDB the
+   * second; other databases skip both.
+   */
   static final String EXACT_COLLATION =
       "/*!80017 CHARACTER SET utf8mb4 COLLATE utf8mb4_0900_bin */"
           + " /*M!100202 CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin */";

@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends committed rows to Redis and collects a receipt for each one that Redis confirms. */
 final class OutboxDelivery {
-  /** A row whose receipt does not fit stays in the backlog and is delivered again. */
+  /** The receipt queue's capacity. A row whose receipt is dropped is delivered again. */
   private static final int MAX_RECEIPTS = 100_000;
 
   private static final long MILLIS_PER_ROW = 3;
 
-  /** Stays below ten seconds, because relays take a longer delay for a clock adjustment. */
+  /** Below ten seconds, because a longer delay makes relays assume that the clock was set back. */
   private static final long MAX_EXTRA_MILLIS = 9_000;
 
   /** A delivered row's ID, and the state that the relay must record for it. */
@@ -63,7 +63,10 @@ final class OutboxDelivery {
     return taken;
   }
 
-  /** Prepares a row for delivery by its own writer, which may keep the values that it has put. */
+  /**
+   * Prepares a row for delivery by the transaction that inserted it, so that the delivery can keep
+   * the values that this transaction has put.
+   */
   OutboxRow forWriter(OutboxRow row) {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {
@@ -164,7 +167,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Reads the generation, then sends. A later reading could name a server that missed the write.
+   * Reads the server's generation, then sends the message. If the generation were read afterwards,
+   * it could be that of a new primary that never got the write.
    */
   private CompletionStage<Generation> send(
       OutboxMessage message,
@@ -200,7 +204,10 @@ final class OutboxDelivery {
     return invalidator.send(invalidation);
   }
 
-  /** Returns the extra time before a relay takes over, since a relay evicts the writer's puts. */
+  /**
+   * Returns how much longer relays must leave new rows to the transaction that inserted them. A
+   * relay's delivery would also evict the values that this transaction has put.
+   */
   long extraMillisFor(int rows) {
     if (!(handler instanceof DeliveryRoute route)) {
       return 0;
@@ -226,7 +233,8 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
-    // A relay that can read no generation would otherwise put the row back on the schedule forever.
+    // Finish the scheduled repeats even if the generation is known now. Otherwise a relay that
+    // cannot read generations would restart the schedule forever.
     if (row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED) {
       return row.state() + 1;
     }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The payload of a row. Processes of different versions share it, so a change needs a new version
  * byte.
  *
- * @param invalidation what to send; for a custom message, only a way to reach its servers
+ * @param invalidation what to send; for a custom message, it only supplies the cache name and a key
+ *     for routing
  * @param custom the argument of the custom handler, or null
  */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared.

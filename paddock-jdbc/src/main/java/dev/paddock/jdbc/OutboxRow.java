@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One row of the outbox table. Its state is a constant below or a {@link #stateOf generation}.
  *
- * @param replacement a payload for the custom handler that replaces this row when its own writer
- *     delivers it; not stored
+ * @param replacement a payload for the custom handler that the committing thread delivers instead
+ *     of this row; not stored
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record OutboxRow(
@@ -21,7 +21,7 @@ record OutboxRow(
     long state,
     long dueAt,
     byte @Nullable [] replacement) {
-  /** The writer delivers the row. A relay takes over once the row is due. */
+  /** The state of an inserted row. Its transaction delivers it, or a relay once it is due. */
   static final long NEW = 0;
 
   /** A relay is delivering the row. It becomes due again if that relay fails. */

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A custom handler that also decides how all other rows reach Redis. */
+/** A custom handler that also controls how key, tag and clear invalidations reach Redis. */
 public interface DeliveryRoute extends Outbox.CustomHandler {
 
   /** The writer ID that marks a delivery by a relay. */
@@ -32,13 +32,14 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return byInvalidator;
   }
 
-  /** Sends a row that is not custom. */
+  /** Sends the invalidation of a key, a tag or a whole cache. */
   default CompletionStage<?> send(Invalidation invalidation) {
     return invalidator().send(invalidation);
   }
 
   /**
-   * Records the change before a row is sent. The row counts as delivered only if this succeeds.
+   * Adds a row's change to the change log in Redis, before the row is sent. The row counts as
+   * delivered only if this succeeds.
    *
    * @param custom the payload of a custom row
    * @param writer the id of the thread that has committed the row, or {@link #RELAY}
@@ -46,8 +47,9 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   CompletionStage<?> announce(Invalidation invalidation, byte @Nullable [] custom, long writer);
 
   /**
-   * Returns a payload for {@link #deliver} that replaces the row when its own writer delivers it,
-   * or null to send the row itself. Runs on the committing thread.
+   * Returns a payload to pass to {@link #deliver} instead of sending the row, or null to send the
+   * row. It lets a transaction keep its own puts, so only the committing thread calls it, never a
+   * relay.
    */
   default byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
     return null;
@@ -63,7 +65,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return send(invalidation);
   }
 
-  /** Starts a batch and returns its number of confirmed rows, or leaves it to a later relay. */
+  /** Delivers a batch and counts its confirmed rows. A stopped route leaves them in the table. */
   default CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
     return batch.get();
   }

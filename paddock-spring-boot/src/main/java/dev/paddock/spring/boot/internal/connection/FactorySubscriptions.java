@@ -22,7 +22,7 @@ final class FactorySubscriptions {
   private static final Duration READY_WAIT = Duration.ofSeconds(10);
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(1);
 
-  /** Sends the subscribe and unsubscribe commands. At most one per channel is queued. */
+  /** Sends the subscribe and unsubscribe commands. At most one command per channel is queued. */
   private final ThreadPoolExecutor control = Workers.pool("paddock-subscribe-", 1, 500_000);
 
   private final ThreadPoolExecutor readers = Workers.pool("paddock-messages-", 2, 1);

@@ -79,7 +79,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 : AnyShard.KEYS.subList(0, 1),
             (task, nanos) ->
                 CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
-    // The scripts of adopted caches, which share their route, reply with one value.
+    // Only adopted caches use a shared route, and their scripts return a single value.
     this.blockingReply =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
   }

@@ -74,7 +74,10 @@ public final class Interception {
     this.trusted = Set.copyOf(trusted);
   }
 
-  /** Returns whether an intercepted or repointed factory has disabled Paddock's own manager. */
+  /**
+   * Returns whether Paddock's own cache manager has stopped caching, because its factory is
+   * intercepted or has changed its server or database.
+   */
   public boolean switchesOwnCachesOff() {
     return ownCachesOff.getAsBoolean();
   }
@@ -83,12 +86,15 @@ public final class Interception {
     return ReflectionUtils.findMethod(type, method.getName(), method.getParameterTypes()) != null;
   }
 
-  /** Removes proxies that have no untrusted advice and whose target never changes. */
+  /** Unwraps each proxy whose advice is all trusted and whose target never changes. */
   public RedisConnectionFactory unwrap(RedisConnectionFactory factory) {
     return unwrap(factory, this::isFixed);
   }
 
-  /** Removes proxies without untrusted advice. The result is valid only for the current call. */
+  /**
+   * Unwraps each proxy whose advice is all trusted and whose kind of target source is known. The
+   * target may change, so the result is valid only for the current call.
+   */
   public <K, V> RedisTemplate<K, V> unwrap(RedisTemplate<K, V> template) {
     return unwrap(
         template,
@@ -151,7 +157,7 @@ public final class Interception {
         .findFirst();
   }
 
-  /** Returns the name of the class that keeps an unwrapped object from being plain, or null. */
+  /** Returns the name of the advice, target source or subclass that intercepts calls, or null. */
   @Nullable String obstacle(Object object) {
     if (!(object instanceof Advised proxy)) {
       return obstacle(object.getClass(), trusted);

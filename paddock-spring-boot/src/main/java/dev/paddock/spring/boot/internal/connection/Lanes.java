@@ -25,7 +25,7 @@ final class Lanes {
     REACTIVE
   }
 
-  /** Every script of a lease begins its arguments with the lease's owner. */
+  /** The length of the owner ID that starts the first argument of every lease script. */
   private static final int OWNER_BYTES = 32;
 
   /**

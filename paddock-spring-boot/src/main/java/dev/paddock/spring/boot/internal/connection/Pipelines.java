@@ -24,7 +24,7 @@ public final class Pipelines {
     return FactoryStores.isLettuce(factory) || FactoryStores.isA(FactoryStores.JEDIS, factory);
   }
 
-  /** The connection must be pipelined, and outside MULTI. */
+  /** Queues a DEL. The connection must be pipelined, and outside MULTI. */
   @SuppressWarnings("unchecked") // Spring's connections use a codec of bytes.
   public static void delete(
       RedisConnectionFactory factory, RedisConnection connection, byte[] key) {

@@ -10,7 +10,7 @@ import dev.paddock.internal.claim.Writes;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The engine's side of one adopted cache. Several names may share an engine. */
+/** An adopted cache's name, options and load engine. Several caches may share an engine. */
 public record AdoptedCache(
     String name, dev.paddock.Cache<Object, Object> engine, AdoptedOptions options) {
   /** Returns the TTL to store a key with, after applying Paddock's TTL and jitter properties. */
@@ -23,7 +23,7 @@ public record AdoptedCache(
     return Coordinator.of(engine);
   }
 
-  /** Returns null while the cache is protected. */
+  /** Returns how calls bypass the engine while protection is off, or null while it is on. */
   public @Nullable Bypass bypass() {
     return coordinator().bypass();
   }

@@ -22,8 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties that apply to adopted caches. Those that change when a value expires count only if
- * they are set for the cache itself, so that defaults never affect an application's entries.
+ * The properties that apply to adopted caches. Those that affect expiry apply only if they are set
+ * for the cache itself, so that defaults never affect an application's entries.
  */
 public final class AdoptedOptions {
   public static final Set<String> NAMES =
@@ -141,7 +141,8 @@ public final class AdoptedOptions {
     }
     if (coordinated) {
       settings.putAll(COORDINATED);
-      // It notices no deletes, but "always" makes its transactions load for themselves.
+      // A coordinated cache cannot detect other clients' deletes, so "auto" acts as "never". With
+      // "always", its transactions still run their own loads.
       settings.replace("confirm-loads", "auto", "never");
     }
     if (coordinated || !mayRefresh) {

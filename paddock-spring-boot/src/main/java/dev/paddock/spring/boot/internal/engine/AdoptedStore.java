@@ -40,7 +40,7 @@ public final class AdoptedStore {
 
   /**
    * Limits the number of engines, because cache names often contain a tenant. Further caches share
-   * the engine and meters of their name in the annotation, or else of {@link #OTHER}.
+   * the engine and meters of the name that their annotation declares, or else of {@link #OTHER}.
    */
   private static final int MAX_NAMES = 256;
 
@@ -172,7 +172,7 @@ public final class AdoptedStore {
         name, find(protection.renames().configuredName(name), coordinated, CacheUsage.COORDINATED));
   }
 
-  /** Works like {@link #cache}, but ignores {@code adopt}, since code creates a cache-aside. */
+  /** Works like {@link #cache}, but ignores {@code adopt}, since a cache-aside is always opt-in. */
   public @Nullable AdoptedCache aside(String name) {
     return route.isRepointed() ? null : withName(name, find(name, asides, CacheUsage.ASIDE));
   }

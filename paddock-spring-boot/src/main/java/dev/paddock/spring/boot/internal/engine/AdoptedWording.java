@@ -72,7 +72,7 @@ final class AdoptedWording extends PropertyWording {
     };
   }
 
-  /** The key of a coordinated cache is a digest, and its value may not be in Redis at all. */
+  /** Returns false for a coordinated cache: its keys are hashed, and it may not use Redis. */
   @Override
   public boolean hasRedisKeys() {
     return !usages.contains(CacheUsage.COORDINATED);

@@ -29,7 +29,10 @@ final class ClientFailures {
             && hasTimeout(thrown, MAX_DEPTH));
   }
 
-  /** Compares names, because each client has its own types. Jedis attaches them as suppressed. */
+  /**
+   * Searches causes and, for Jedis, suppressed exceptions for a timeout. It compares class names,
+   * because each client has its own exception types.
+   */
   private static boolean hasTimeout(@Nullable Throwable failure, int depth) {
     return failure != null
         && depth > 0

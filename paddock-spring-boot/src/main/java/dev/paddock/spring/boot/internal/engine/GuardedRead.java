@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one of the application's reads through the engine's circuit breaker. A custom writer or
- * factory may reach another server for each caller, so its reads are always sent. A read is also
- * sent if rejecting it would fail the call, because it might succeed.
+ * factory may reach another server for each caller, so its reads are always sent. An open breaker
+ * also lets a read through unless callers are known to tolerate failed reads, because the read
+ * might still succeed.
  */
 public final class GuardedRead {
   private final Coordinator coordinator;
@@ -96,7 +97,10 @@ public final class GuardedRead {
     }
   }
 
-  /** Reports a failed read. A probe uses the same kind of connection, as the other may work. */
+  /**
+   * Reports a failed read to the circuit breaker. The recovery probe uses the same connection as
+   * the read, blocking or reactive, because only one of them may be stuck.
+   */
   private void onFailure(Throwable failure, boolean reactive) {
     if (ClientFailures.isTimeout(failure)) {
       coordinator.suspectOutage();

@@ -77,7 +77,7 @@ public final class ProtectionSwitch
     }
   }
 
-  /** A switch at runtime, and the properties at that moment. */
+  /** A mode that was set at runtime, and the configured modes at that moment. */
   private record Switch(ProtectionMode mode, ConfiguredModes then, long sequence) {
     /** Returns the mode. A property refresh may reduce protection, but cannot undo the switch. */
     ProtectionMode get(List<String> names, ConfiguredModes now) {
@@ -202,7 +202,7 @@ public final class ProtectionSwitch
     }
   }
 
-  /** Keeps the mode of a mistyped {@code protection}, and skips every other invalid value. */
+  /** Keeps the previous mode if {@code protection} is invalid, and skips other invalid values. */
   private record LenientBindHandler(ConfiguredModes before) implements BindHandler {
     @Override
     public @Nullable Object onFailure(

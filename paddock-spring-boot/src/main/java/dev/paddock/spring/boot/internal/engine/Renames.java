@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names in annotations, called <em>declared</em> names, for the caches that a manager renames.
+ * Maps each cache that a manager renames to its <em>declared</em> names, those in the annotations.
  * A tenant manager may turn {@code plans} into {@code north:plans}. Each tenant normally keeps its
  * own engine, for separate meters and switches. Bounded and thread-safe.
  */
@@ -68,7 +68,7 @@ public final class Renames {
             .orElse(null));
   }
 
-  /** Returns nothing for a cache that is not known to be renamed. */
+  /** Returns a cache's names in annotations, or an empty list if it is not known to be renamed. */
   List<String> declaredNames(String name) {
     return origins.getOrDefault(name, NONE).declared;
   }
@@ -78,7 +78,7 @@ public final class Renames {
     return requireNonNullElse(origins.getOrDefault(name, NONE).configured, name);
   }
 
-  /** Returns a cache's name in the report and in advice, which also works in properties. */
+  /** Returns the name that reports and log messages use for a cache. Properties accept it too. */
   public String reportedName(String name) {
     Origin origin = origins.get(name);
     return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));

@@ -63,7 +63,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     return adopted.bypass();
   }
 
-  /** Reads a loaded key again if the cache is observed. Call it before the load's put. */
+  /** In observe mode, may read the key again to detect an avoidable load. Call before the put. */
   public void checkBeforeFill(Object key) {
     Bypass bypass = bypass();
     Observation observation = bypass == null ? null : bypass.observation();
@@ -91,8 +91,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /**
-   * Returns whether to skip an extra read because it could time out. A cache with a load limit
-   * needs that read even while Redis is unreachable.
+   * Returns whether to skip Paddock's extra read because it could time out: after a recent failed
+   * read, or while Redis is unreachable unless the cache's load limit needs that read.
    */
   public boolean isFailing() {
     return behavior().isFailing() || (!shared.revoker().isReachable() && limited() == null);
@@ -176,8 +176,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /**
-   * Revokes the leases of a key, or with null of all keys, and then runs the application's write.
-   * In that order, an earlier load either finds its lease revoked or has its value replaced.
+   * Revokes the leases of a key, or of all keys if it is null, and then runs the application's
+   * write. In that order, an earlier load either finds its lease revoked or has its value replaced.
    */
   public <T extends @Nullable Object> T change(@Nullable Object key, Supplier<T> write) {
     Bypass bypass = bypass();

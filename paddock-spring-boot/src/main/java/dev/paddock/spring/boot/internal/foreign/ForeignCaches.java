@@ -80,7 +80,7 @@ public final class ForeignCaches {
   private final AnnotatedCaches annotated = new AnnotatedCaches();
   private final AtomicReference<@Nullable Shared> shared = new AtomicReference<>();
 
-  /** Null until startup, and if no cache is to be coordinated. */
+  /** The factory for leases. Null before startup, or if no cache is coordinated. */
   private volatile @Nullable RedisConnectionFactory factory;
 
   public ForeignCaches(
@@ -139,7 +139,7 @@ public final class ForeignCaches {
     annotated.onDeclared(name, manager);
   }
 
-  /** Returns null unless the cache is coordinated. */
+  /** Returns the coordinated view of a cache, or null if the cache is not coordinated. */
   public @Nullable ForeignCache find(Cache cache) {
     RedisConnectionFactory redis = factory;
     String name = redis == null ? null : cache.getName();

@@ -25,7 +25,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * cache may be local, so the waiter shares a load within this process. If this process loaded it,
  * the value is another tenant's or was not kept, so the waiter loads as it would without Paddock.
  *
- * <p>Its commands go to the pool, so the engine's timeout applies, not the client's longer one.
+ * <p>Lease commands run on the route's thread pool, so the engine's timeout applies, not the
+ * client's longer one.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> {

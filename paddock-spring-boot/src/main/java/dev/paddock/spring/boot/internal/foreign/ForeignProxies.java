@@ -36,7 +36,7 @@ import org.springframework.util.ReflectionUtils;
  * types.
  */
 public final class ForeignProxies {
-  /** Supplies null during startup. */
+  /** Supplies the coordinated caches, or null during startup. */
   private final Supplier<@Nullable ForeignCaches> caches;
 
   private final Supplier<PaddockProperties> properties;

@@ -62,7 +62,7 @@ final class LeaseRevoker extends KeyDeleter {
     isReachable();
   }
 
-  /** The probe is a write, because Redis answers reads while a failover holds writes back. */
+  /** Probes Redis with a write, because during a failover it may answer reads but pause writes. */
   private void probe() {
     if (probing.compareAndSet(false, true)) {
       super.revoke(List.of(PROBE))
@@ -99,7 +99,7 @@ final class LeaseRevoker extends KeyDeleter {
     return isReachable() ? super.revokeAll(pattern, spared) : completedFuture(true);
   }
 
-  /** Never falls back to KEYS, which would block a Redis that the application does not scan. */
+  /** Lists keys only with SCAN. KEYS would block a Redis that the application may never scan. */
   @Override
   protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
     return FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH, sweep, count -> {});

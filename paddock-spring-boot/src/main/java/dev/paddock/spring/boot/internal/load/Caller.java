@@ -44,7 +44,8 @@ public final class Caller {
     this(
         method,
         args,
-        // An asynchronous method does not run on this thread after a wait.
+        // An asynchronous method resumes on another thread, so this thread's connection does not
+        // count.
         !(method instanceof Method cached && ResultKind.of(cached) != ResultKind.BLOCKING)
             && HeldConnections.onThisThread(),
         TransactionSynchronizationManager.isActualTransactionActive()

@@ -51,7 +51,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     return List.of(store, ByteBuffer.wrap(engineKey));
   }
 
-  /** Returns the cached value of an early refresh, or null after a miss. */
+  /** Returns the cached value that is being refreshed early, or null after a miss. */
   protected @Nullable Hit<Object> hit() {
     return null;
   }

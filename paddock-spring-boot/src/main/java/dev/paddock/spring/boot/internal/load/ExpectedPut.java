@@ -52,7 +52,7 @@ public final class ExpectedPut implements TransactionSynchronization {
     this.fill = fill;
   }
 
-  /** Runs the application's put for a load. */
+  /** Runs Spring's put, and redirects its bytes to {@code fill}, now or at the commit. */
   public static void capture(Object id, OpenLoad load, Fill fill, Runnable put) {
     ExpectedPut expected = new ExpectedPut(id, load, fill);
     CURRENT.run(expected, put);
@@ -74,7 +74,10 @@ public final class ExpectedPut implements TransactionSynchronization {
         : Map.of();
   }
 
-  /** Returns true if a write belongs to a load and has been dealt with. */
+  /**
+   * Stores a put under its load's lease, or drops it if a later load supersedes it. Returns false
+   * if the put belongs to no load, so the caller must send it.
+   */
   public static boolean fills(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();
     ExpectedPut expected =

@@ -102,7 +102,7 @@ final class ObservedCall extends CallTrace {
             });
   }
 
-  /** Returns null if the caller has no span, or the registry's predicates reject the name. */
+  /** Starts a span. Returns null if the caller has none, or the registry rejects the name. */
   private @Nullable Span start(String name, String verb, String cache) {
     if (parent == null || Observation.createNotStarted(name, registry).isNoop()) {
       return null;

@@ -78,7 +78,8 @@ public final class SharedLoad {
   public void storeWithoutLease(@Nullable Object value) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      // A put now would block the enclosing load's result, which should be written last.
+      // A put now would keep the enclosing load of this key from storing its result, which must
+      // win.
       deferToOuterLoad(outer, value);
     } else if (cacheable.test(value)) {
       entry.putWithoutLease(() -> put.accept(value));

@@ -157,7 +157,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
               .whenComplete((stored, failure) -> check.afterPut(() -> undo(put)))
               .thenApply(stored -> true);
         },
-        // The put may have to connect, which a thread of the store must not do.
+        // The put may block while it connects, so it must not run on a Redis I/O thread.
         due.isDone() ? Runnable::run : executor(put));
   }
 

@@ -115,7 +115,7 @@ final class Changes {
     return ByteBuffer.wrap(key == null ? ofCache(name) : ofKey(invalidator.ofKey(engine, key)));
   }
 
-  /** Logs a change without waiting. If that fails, this process's value checks fail too. */
+  /** Logs a change without waiting. If that fails, this process treats values as late. */
   void recordInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
@@ -123,7 +123,7 @@ final class Changes {
   }
 
   /**
-   * Creates the check of whether a value is late.
+   * Creates a check of whether the key or its cache has changed since a value was read.
    *
    * @param sinceNanos the earliest {@link System#nanoTime} at which the value may have been read
    * @param writer the thread whose own commits do not outdate the value
@@ -142,7 +142,7 @@ final class Changes {
       @Override
       public CompletableFuture<Boolean> isCurrent() {
         CompletableFuture<Boolean> unchanged = log.isUnchanged(subjects, since, writer, target);
-        // Paddock's own manager stores a transaction's loads only because the log checks them.
+        // Without the change log, Paddock's own manager must not store what a transaction loads.
         return adopted == null && writer == ChangeLog.NOBODY && aged
             ? unchanged.thenApply(current -> current && log.isAvailable())
             : unchanged;

@@ -44,14 +44,14 @@ final class OutboxRows extends OncePerTransaction {
   /** True while recording a {@code beforeInvocation} eviction, which preceded any puts. */
   boolean recordsEarlierEviction;
 
-  /** Set while recording a {@code beforeInvocation} clear again for a later commit. */
+  /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
   @Nullable Refill repeatsClearOf;
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
   private final List<Postponed> postponed = new ArrayList<>();
   private final List<Runnable> rollbackSteps = new ArrayList<>();
 
-  /** How many rollback steps precede each savepoint, if any do. */
+  /** The number of rollback steps registered before each savepoint; absent means 0. */
   private final Map<Object, Integer> savepoints = new WeakHashMap<>();
 
   private Map<Destination, OutboxTransaction> target = transactions;
@@ -61,10 +61,10 @@ final class OutboxRows extends OncePerTransaction {
   private @Nullable RuntimeException failure;
   private int count;
 
-  /** Whether inserts may wait for {@link #insertDeferred}. */
+  /** Whether rows are buffered until {@link #insertDeferred}. */
   private boolean deferring;
 
-  /** Spring still reports an active transaction while it runs the after-commit callbacks. */
+  /** Tracked here, because Spring still reports an active transaction in after-commit callbacks. */
   private boolean committed;
 
   private boolean delivering;

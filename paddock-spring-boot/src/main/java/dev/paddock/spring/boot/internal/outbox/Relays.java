@@ -33,7 +33,7 @@ final class Relays {
   private static final long DISCOVERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int MAX_TABLES = 1_000;
 
-  /** Builds the outbox of one table. The label is null for the first. */
+  /** Builds the outbox of one table. The label is null for the first table that is opened. */
   interface Opener {
     Outbox open(DataSource source, String table, @Nullable String label);
   }
@@ -61,7 +61,7 @@ final class Relays {
   private final Opener opener;
   private final Runnable periodicTask;
 
-  /** Held while searching and opening, which a transaction must never wait for. */
+  /** Guards table discovery. That can be slow, so a transaction must never take this lock. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
@@ -104,8 +104,8 @@ final class Relays {
   }
 
   /**
-   * Returns the outbox whose relay sees the rows of a connection, or else any; null if an insert is
-   * known to fail there. Never blocks.
+   * Returns the outbox for a connection's table, or a fallback if that table has no relay yet.
+   * Returns null if inserts are known to fail there. Never waits for table discovery.
    */
   @Nullable Outbox outboxOf(Connection connection) throws SQLException {
     String url = Database.urlOf(connection);

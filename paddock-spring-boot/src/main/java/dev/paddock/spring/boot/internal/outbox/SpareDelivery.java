@@ -43,7 +43,7 @@ final class SpareDelivery implements DeliveryRoute {
 
   private record Spare(SpareRoute connection, Paddock engine, Changes changes, Probe probe) {}
 
-  /** Keeps one command in progress on a route, to learn whether it answers. */
+  /** Checks whether a route responds, with at most one command in flight. */
   private static final class Probe {
     private final FactoryTransport transport;
     private CompletableFuture<?> reply = CompletableFuture.completedFuture(true);
@@ -137,7 +137,7 @@ final class SpareDelivery implements DeliveryRoute {
           new Changes(engine, new KeyDeleter(store, connection.route())),
           new Probe(connection.route()));
     } catch (StoreException e) {
-      // The relay reports its failed deliveries.
+      // No need to log this, because the relay logs its failed deliveries.
       connection.close();
       return null;
     }

@@ -33,7 +33,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   private static final int MAX_AT_STARTUP = 1_024;
 
-  /** Null if Paddock is switched off. */
+  /** Supplies the engine of each connection factory. Null if Paddock is switched off. */
   private final @Nullable Adoption adoption;
 
   private final PaddockProperties properties;
@@ -112,7 +112,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   public void afterSingletonsInstantiated() {
     started = true;
     for (Declared aside : new ArrayList<>(declared)) {
-      // A template that routes may need the context of a request.
+      // Skip an intercepted template, because it may need a request's context to choose a factory.
       boolean plain =
           adoption != null && adoption.interception().isPlain(aside.template, INTERCEPTION_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;

@@ -100,7 +100,7 @@ record TemplateKeyWriter<K, V>(
     RedisCallback<Boolean> isDeferred =
         connection -> {
           boolean deferred = connection.isPipelined() || connection.isQueueing();
-          // A transaction's commit revokes before its EXEC.
+          // Skip a MULTI that Spring manages, because the commit revokes the leases before EXEC.
           if (deferred && !(connection.isQueueing() && isManaged(holder))) {
             revoker().revokeInPipeline(ranges, connection);
           }

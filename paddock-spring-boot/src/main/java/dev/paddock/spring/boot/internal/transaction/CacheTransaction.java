@@ -157,8 +157,8 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   /**
    * Revokes leases and runs the deferred writes. Later callbacks get a new instance, which sees
-   * only {@link #afterCompletion}. That one revokes only for cache-asides, whose writes may still
-   * be waiting for the template's EXEC.
+   * only {@link #afterCompletion}. The new instance revokes leases only for cache-asides, whose
+   * writes may still be waiting for the template's EXEC.
    */
   @Override
   public void afterCommit() {

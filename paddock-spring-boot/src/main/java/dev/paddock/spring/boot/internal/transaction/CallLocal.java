@@ -8,10 +8,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread-local value that is set while a task runs. It carries part of a call past the
+ * A thread-local value that is set while a task runs. It carries a call's context past the
  * application's cache decorators, from the interceptor to the writer. The value is then cleared, so
- * a pooled thread cannot keep the class loader alive. Each package has its own instances, because a
- * shared record would depend on higher layers.
+ * a pooled thread cannot keep the class loader alive. Each package has its own instances, because
+ * one shared context type would depend on higher layers.
  */
 public final class CallLocal<V> {
   @SuppressWarnings("ThreadLocalUsage") // Every instance of this class is a constant.

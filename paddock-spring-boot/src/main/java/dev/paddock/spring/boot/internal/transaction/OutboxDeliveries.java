@@ -44,7 +44,10 @@ public final class OutboxDeliveries {
     }
   }
 
-  /** Returns the deliveries if waiting for them could hold a connection, and otherwise waits. */
+  /**
+   * Waits for this thread's deliveries and returns null. If the thread may hold a database
+   * connection, it does not wait, and returns the deliveries if they are unfinished.
+   */
   public static @Nullable OutboxDeliveries awaitUnlessInTransaction() {
     OutboxDeliveries started = STARTED.get();
     if (started != null

@@ -31,8 +31,9 @@ public interface OutboxRecorder {
   }
 
   /**
-   * Registers a non-blocking eviction of a value that this thread is storing. It runs if the
-   * transaction has changed cached data, and its current work is not known to have committed.
+   * Registers a non-blocking eviction of a value that this thread is storing, if its transaction
+   * has changed cached data. The eviction runs after a rollback, including one to an earlier
+   * savepoint, or if the commit's outcome is unknown.
    */
   default void onRollback(Runnable step) {}
 

@@ -26,7 +26,7 @@ public interface ValueCheck {
     return predatesCall() ? isCurrent() : CompletableFuture.completedFuture(true);
   }
 
-  /** Undoes a put, however it has ended, if an invalidation may have overtaken it. */
+  /** Evicts the key after a put, even a failed one, if a commit may have outdated the value. */
   default void afterPut(Runnable evictInBackground) {
     var unused =
         isCurrent()

@@ -21,7 +21,7 @@ public enum WriteIntent {
   /** Only adds an eviction to the outbox, and leaves Redis alone. */
   RECORD;
 
-  /** Null stands for OTHER, so that a pooled thread does not keep the class loader alive. */
+  /** This thread's intent. Null means OTHER, so pooled threads do not retain the class loader. */
   private static final ThreadLocal<@Nullable WriteIntent> CURRENT = new ThreadLocal<>();
 
   public static WriteIntent current() {
@@ -43,7 +43,7 @@ public enum WriteIntent {
     }
   }
 
-  /** Also covers a write that a transaction-aware cache defers until the commit. */
+  /** Runs a write with this intent, even if a transaction-aware cache defers it to the commit. */
   public void run(Cache cache, Runnable write) {
     if (!(cache instanceof TransactionAwareCacheDecorator)
         || !TransactionSynchronizationManager.isSynchronizationActive()) {
@@ -58,7 +58,7 @@ public enum WriteIntent {
     }
   }
 
-  /** Not a record, because Spring keeps equal synchronizations only once. */
+  /** Sets the intent after the commit. Not a record, because Spring drops equal callbacks. */
   private static final class AfterCommit implements TransactionSynchronization {
     private final WriteIntent intent;
 

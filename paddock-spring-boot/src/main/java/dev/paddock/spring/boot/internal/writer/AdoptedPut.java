@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One of the application's puts. */
+/** A put that the application has made, and the command that sends it to the original writer. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record AdoptedPut(
     AdoptedWrites writes,

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the puts and evictions of one cache through the engine, which keeps them in order. */
 public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
-  /** How long a write waits for a revocation on a pool thread, which may go to another server. */
+  /** How long a write waits for its leases to be revoked, possibly on another server. */
   private static final Duration REVOKE_WAIT = Duration.ofSeconds(1);
 
   private static final Duration SCAN_WAIT = Duration.ofMinutes(1);

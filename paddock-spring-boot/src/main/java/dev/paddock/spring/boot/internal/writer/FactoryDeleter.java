@@ -166,7 +166,7 @@ public class FactoryDeleter extends KeyDeleter {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();
   }
 
-  /** A class of its own, because the JVM cannot verify it without Reactor. */
+  /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class Reactive {
     static Mono<Long> sweep(
         ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, Sweep sweep) {

@@ -41,7 +41,7 @@ final class InterceptedWrites {
     this.writes = new AdoptedWrites(writer, cache);
   }
 
-  /** Revokes leases at the commit, which waits for that only if the eviction has waited too. */
+  /** Revokes leases again at the commit. The commit waits only if the eviction was blocking. */
   private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean waits)
       implements CommitRevocations.Target {
     @Override
@@ -156,8 +156,8 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns non-null if a write may go straight to the application's writer. That needs protection
-   * to be off, no earlier put that it could overtake, and no outbox, which needs ordered writes.
+   * Returns non-null if a write may go straight to the application's writer: protection is off, no
+   * background put of these keys is pending, and there is no outbox, which needs ordered writes.
    */
   private @Nullable Bypass unprotectedWrite(KeyRange range) {
     Bypass bypass = cache.bypass();

@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Revokes leases for {@code evictIfPresent}, whose result a DEL of several keys cannot supply. It
- * sends EXISTS first, so an absent key costs one command and a key being loaded costs three. Only
- * transactions use it, because they often evict absent keys. Only the primary may answer, because
- * applications redeem one-time tokens by that result.
+ * Revokes leases for {@code evictIfPresent}. One DEL for both value and leases would not show
+ * whether the value existed. It sends EXISTS first, so an absent key costs one command and a key
+ * being loaded costs three. Only transactions use it, because they often evict absent keys. Only
+ * the primary may answer, because applications redeem one-time tokens by that result.
  */
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;

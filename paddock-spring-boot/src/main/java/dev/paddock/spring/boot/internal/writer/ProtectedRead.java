@@ -250,7 +250,7 @@ final class ProtectedRead {
         | LoadFailedException
         | TooManyLoadsException
         | PaddockInterruptedException e) {
-      // A lenient error handler would answer any other exception by running the method.
+      // Wrap it, because a lenient error handler would swallow any other type and run the method.
       throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);
     }
   }

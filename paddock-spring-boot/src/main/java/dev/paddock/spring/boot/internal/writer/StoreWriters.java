@@ -78,7 +78,7 @@ public final class StoreWriters {
     return !custom.isEmpty();
   }
 
-  /** Returns a cache's writes through each of the writers. */
+  /** Returns one {@link AdoptedWrites} for the named cache per adopted writer. */
   public List<AdoptedWrites> of(String name) {
     AdoptedCache cache = store.cache(name);
     List<WriterBinding> all = new ArrayList<>(custom);
@@ -89,7 +89,9 @@ public final class StoreWriters {
     return all.stream().map(writer -> new AdoptedWrites(writer, cache)).toList();
   }
 
-  /** Returns the standard writer's deleter on another connection than the application's. */
+  /**
+   * Returns a deleter for the standard writer's keys that sends its commands on the given route.
+   */
   public Deleter deleterOn(FactoryRoute spare, String name) {
     WriterBinding writer = standard;
     if (writer == null) {

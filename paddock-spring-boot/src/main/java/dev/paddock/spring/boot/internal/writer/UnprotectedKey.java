@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
-/** One key of a cache whose protection is off. It measures what the application's writer does. */
+/** One key of a cache whose protection is off. In observe mode, it counts reads and loads. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record UnprotectedKey(
     WriterBinding writer,
@@ -96,7 +96,10 @@ record UnprotectedKey(
     return value;
   }
 
-  /** Reads, loads and puts separately, so the writer holds no connection that a check needs. */
+  /**
+   * Reads, loads and puts in separate calls. The writer's get-or-load would hold a connection
+   * throughout, which the checks of the outbox and of observe mode may need.
+   */
   private byte[] getThenLoad(@Nullable Object[] args) {
     RedisCacheWriter target = writer.target();
     Duration ttl = (Duration) args[3];
@@ -131,7 +134,7 @@ record UnprotectedKey(
     }
   }
 
-  /** Waits for the write, even of a background writer, and learns whether a value was there. */
+  /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
   private byte[] store(byte[] value, @Nullable Duration ttl) {
     // This writes only if the key is still missing, and then returns the very same array.
     boolean wasStored =

@@ -74,7 +74,7 @@ public abstract sealed class WriterBinding {
     return target;
   }
 
-  /** Returns the writer for Paddock's own commands, which cache statistics do not count. */
+  /** Returns the writer for Paddock's own commands. Only a custom writer may still count them. */
   RedisCacheWriter withoutStatistics() {
     return withoutStatistics;
   }
@@ -119,7 +119,7 @@ public abstract sealed class WriterBinding {
   /** Returns whether a revocation always reaches the same server as the write that follows it. */
   abstract boolean revokesOnSameServer();
 
-  /** Returns null unless the cache's values are refreshed early. */
+  /** Returns the cache's early refresh state, or null if it does not refresh early. */
   abstract @Nullable Refreshes refreshes(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */

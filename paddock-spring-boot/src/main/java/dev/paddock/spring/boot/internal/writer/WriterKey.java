@@ -29,7 +29,6 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.refreshes(cache);
   }
 
-  /** Returns null if the read's server is not known. */
   @Nullable Circuit circuit() {
     return writer.circuit(cache, key);
   }
@@ -73,7 +72,8 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       }
     }
     if (!pending.isDone()) {
-      // In an outage the call pays this read's timeout, and does not wait for the write as well.
+      // Read first, so that in an outage the call fails after one timeout without awaiting the
+      // write.
       readAgain();
     }
     return pending.settled().join();
@@ -87,7 +87,10 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.withoutStatistics().retrieve(cache.name(), key);
   }
 
-  /** Stores a value without a lease. To block, a background writer needs its get-or-load method. */
+  /**
+   * Stores a value without a lease. If the writer's put is asynchronous but the caller must block,
+   * it uses the writer's get-or-load method, which waits for the write.
+   */
   void put(byte[] value, @Nullable Duration ttl, boolean background) {
     if (skipsFills()) {
       return;

@@ -28,7 +28,7 @@ public final class WriterRead {
   public enum State {
     ANSWERED,
 
-    /** Redis may hold a value that a write of this process removes, so the read is a miss. */
+    /** A write of this process is unconfirmed, so the value may be stale and counts as a miss. */
     UNTRUSTED,
 
     FAILED
@@ -53,12 +53,17 @@ public final class WriterRead {
       };
     }
 
-    /** Returns false for an unusable read of a custom writer, which shares only through Redis. */
+    /**
+     * Returns whether callers can share a load after this read. A custom writer's callers get the
+     * value only from Redis, so they cannot after a failed or untrusted read.
+     */
     public boolean isShareable() {
       return state == State.ANSWERED || read.writer().isDirect();
     }
 
-    /** As in Spring, a {@code sync} method stores nothing after a failed read. */
+    /**
+     * Returns whether to put the loaded value. As in Spring, {@code sync} skips it after a failure.
+     */
     boolean allowsPut(boolean sync) {
       return state == State.ANSWERED || (state == State.FAILED && !sync);
     }
@@ -96,7 +101,11 @@ public final class WriterRead {
     return CURRENT.during(this, lookup);
   }
 
-  /** Returns an observer that answers the last read of the same lookup with the given value. */
+  /**
+   * Returns an observer for repeating this lookup, in which the writer returns {@code value}
+   * instead of reading the missed key from Redis. The application's cache then deserializes it as a
+   * hit.
+   */
   public WriterRead replaying(byte[] value) {
     WriterRead again = new WriterRead(cache, key);
     again.replay = value;
@@ -105,7 +114,7 @@ public final class WriterRead {
     return again;
   }
 
-  /** Returns the bytes that answer a read, or null if it goes to Redis. */
+  /** Returns the value given to {@link #replaying}, or null if this read must go to Redis. */
   byte @Nullable [] onRead(byte[] key) {
     if (replay == null) {
       reads++;
@@ -145,7 +154,7 @@ public final class WriterRead {
     return copied;
   }
 
-  /** Returns the rejected read of a key, once. */
+  /** Returns and clears the reply that {@link #reject} saved for this key, or returns null. */
   @Nullable Reply takeRejected(byte[] key) {
     Reply first = rejected;
     if (first == null || !Arrays.equals(first.read().key(), key)) {
