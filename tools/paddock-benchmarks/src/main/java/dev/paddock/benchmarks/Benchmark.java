@@ -11,44 +11,92 @@ import java.util.List;
 /** The available benchmarks, in the order in which they are reported. */
 enum Benchmark {
   HIT("hit", "hits with one key per thread, against plain Lettuce"),
+  /** The baseline is a synchronous GET on one shared connection. */
   HOT_KEY("hot-key", "hits on one key from 64 threads, against plain Lettuce"),
+  /** Runs with one thread and with 16. */
   JEDIS("jedis", "hits through Jedis, against one plain connection per thread"),
+  /** One thread starts all the reads. */
   BURST("burst", "50,000 asynchronous reads of cached keys, against asynchronous Lettuce"),
   BULK("bulk", "getAll of 1,000 keys over a 200 ms round trip"),
+  /** One thread makes all the calls. */
   COMMANDS("commands", "Redis commands per hit, cold fill and refresh"),
+  /** Times the fills of one thread, after 5,000 warm-up fills. */
   COLD_FILL("cold-fill", "latency of a cold fill, against three sequential commands"),
+  /**
+   * Measures each caller's wait from the end of the load to its answer. The rows marked "before
+   * warm-up" cover the first three herds in new JVMs.
+   */
   HERD("herd", "thundering herd: 4 JVMs of 50 callers read a key that takes 200 ms to load"),
   HERD_SCALE("herd-scale", "commands per herd with 2, 4 and 8 JVMs, and with 200 callers per JVM"),
+  /**
+   * Measures after five warm-up rounds. The baselines are a minimal single-flight, Paddock's
+   * scripts sent directly, and a polling SET NX lock.
+   */
   FILLS("fills", "10,000 cold keys, 64 threads and 1 ms loads, against minimal single-flight"),
+  /**
+   * Fails if two holds overlap or a fencing token does not grow. Redlock acquisitions are timed
+   * after 1,000 warm-up calls, without their releases. Unequal token counters force a COMMIT round.
+   * Redlock's baseline sends SET NX PX and HINCRBY to all servers, and awaits the slowest reply.
+   */
   LEASE("lease", "locks: uncontended, contended by 4 JVMs of 4 threads, and Redlock on 5 servers"),
+  /** Pauses for 1 ms between holds. Fails if two holds overlap or a token does not grow. */
   CONTENTION(
       "contention", "4 JVMs of 4 threads on a lock with no work inside, against a SET NX loop"),
   SPRING("spring", "hits and a herd through @Cacheable, adopted, against RedisCacheManager alone"),
+  /**
+   * An absent row is a null result that {@code unless} keeps out of the cache. The {@code
+   * allEntries} result is the time for which one such eviction blocks its caller.
+   */
   SPRING_MISS(
       "spring-miss",
       "misses, absent rows and allEntries, adopted, against RedisCacheManager alone"),
+  /**
+   * Sixteen threads read 2,500 cold keys through a 10 ms method, read cached keys, and evict 10,000
+   * keys one by one. Evictions are timed until the keys are gone. CPU time and allocation cover the
+   * application's Java threads, but not the JIT compiler, the garbage collector or Redis.
+   */
   SPRING_COST(
       "spring-cost",
       "CPU and allocation per call, puts, evictions, misses against a minimal writer"),
   SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU"),
   SPRING_CLEAR("spring-clear", "latency and stale reads of a cache that is cleared often"),
   SPRING_DELETE("spring-delete", "old values that stay after deletes by another client"),
+  /** Uses the hit and miss workloads of {@link #SPRING_COST}. */
   SPRING_OBSERVE(
       "spring-observe",
       "hits and misses with protection=observe or off, against RedisCacheManager"),
+  /** For never-cached results, 20 threads call a 200 ms method, with a new key for each sample. */
   SPRING_WAIT(
       "spring-wait",
       "open-in-view, never-cached results and a hung Redis, against RedisCacheManager"),
+  /**
+   * The target is three query timeouts, and a key that stays uncached counts as 20 s. A failed call
+   * is counted only if it began after the source's stall.
+   */
   RECOVERY("recovery", "the time until a hot key is cached again after an overload of its source"),
+  /**
+   * Includes a fleet with {@code early-refresh-at=0.7}. All fleets get the same calls at the same
+   * time, each on its own Redis. Hits are compared with the application without Paddock.
+   */
   SPRING_REFRESH(
       "spring-refresh", "Zipf traffic on 4 adopted instances, with early refresh against without"),
+  /**
+   * One thread updates a row, commits and invalidates, with and without {@code synchronous_commit}.
+   * The time includes marking the outbox rows as delivered, but not deleting them.
+   */
   OUTBOX("outbox", "a PostgreSQL write through the outbox, against one with a bare extra INSERT"),
   LIBRARIES(
       "libraries",
       "herds, fills, hits and near hits, against Caffeine, Spring, Redisson and JetCache"),
+  /**
+   * The callers read 10 cold keys, with 100 ms loads, a 1 s command timeout and a 5 s outage TTL. A
+   * longer outage allows a second load per key. Recovery ends when a value is stored again.
+   */
   OUTAGE("outage", "200 callers while Redis is frozen, killed, read-only or out of memory"),
+  /** Measures the heap retained after reading many keys, and Redis memory with MEMORY USAGE. */
   MEMORY("memory", "retained heap, heap per in-flight load, and Redis memory per entry"),
   CPU("cpu", "CPU time of the JVMs and Redis per herd, against minimal single-flight"),
+  /** The baseline for joining a load is a map of futures. */
   JOIN("join", "time and allocation of a hit and of joining an in-flight load (JMH)");
 
   private final String title;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One thread reads many different cached keys without waiting for any reply. */
 final class Bursts {
-  /** Multiplies the number of cold keys, for 50,000 calls in both quick and full runs. */
+  /** Sizes a burst from {@link Scale#coldKeys}, giving 50,000 reads in quick and full runs. */
   private static final int CALLS_PER_COLD_KEY = 5;
 
   private Bursts() {}
@@ -30,7 +30,7 @@ final class Bursts {
     Pairs rates = new Pairs();
     double[] loads = {0};
     try (WorkerProcess worker = testbed.startWorker()) {
-      // The first half warms up the JVM. Its loads still count.
+      // The first half of the rounds is an untimed warm-up, but its loader calls are counted.
       for (int i = 0; i < 2 * rounds; i++) {
         Reply.BurstResult ours =
             runInWorker(worker, new Request.Burst(Contender.PADDOCK, calls, i == 0));

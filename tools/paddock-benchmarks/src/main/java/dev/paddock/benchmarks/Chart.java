@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** An SVG bar chart of the ratios with a resolved target, on a log axis around the baseline. */
+/** An SVG bar chart of the ratios that clearly meet or miss their targets, on a log scale. */
 final class Chart {
   private static final int WIDTH = 860;
   private static final int ROW_HEIGHT = 22;

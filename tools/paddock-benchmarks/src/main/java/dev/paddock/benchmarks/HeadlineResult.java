@@ -43,7 +43,7 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.LOCK, "Lock: acquire and release, uncontended"),
           new HeadlineResult(Rows.lockWait(SCALE), "Lock: longest wait among 16 threads"));
 
-  /** Returns this result of a run, unless its benchmark was left out. */
+  /** Finds this headline's line among a run's results, if it was measured. */
   Optional<ResultLine> in(List<ResultLine> lines) {
     return lines.stream().filter(row::matches).findFirst();
   }

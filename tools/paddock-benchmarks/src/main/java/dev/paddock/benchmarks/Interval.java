@@ -9,8 +9,8 @@ import java.util.Arrays;
 /** A 95% confidence interval of a median, with inclusive bounds. */
 record Interval(double low, double high) {
   /**
-   * Takes the interval from the ranks of the samples, which assumes nothing about their
-   * distribution. Up to eight samples give their whole range; below six, that is less than 95%.
+   * Computes the interval from the ranks of the samples, so it assumes no distribution. With up to
+   * eight samples it spans their whole range, and with fewer than six its confidence is below 95%.
    */
   static Interval ofMedian(double... samples) {
     double[] sorted = samples.clone();
@@ -21,7 +21,7 @@ record Interval(double low, double high) {
     return new Interval(sorted[rank - 1], sorted[count - rank]);
   }
 
-  /** Returns whether the samples differed at all. Exact counts and single samples do not. */
+  /** Returns whether the bounds differ. They are equal for a single sample or a constant count. */
   boolean hasWidth() {
     return low < high;
   }

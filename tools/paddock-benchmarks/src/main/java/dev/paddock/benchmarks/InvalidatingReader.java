@@ -4,7 +4,6 @@
  */
 package dev.paddock.benchmarks;
 
-/** A reader that supports invalidation. */
 interface InvalidatingReader extends Reader {
   void invalidate(String key) throws Exception;
 }

@@ -20,7 +20,9 @@ enum LibraryMetric {
   NEAR_16("near hit, 16 threads", "near hit, 16 threads", "/s"),
   LOST_INVALIDATIONS("late fills", "lost invalidations", "");
 
-  /** A near hit may take 1.25 times as long as Caffeine's. The rows measure throughput. */
+  /**
+   * Allows a near hit 1.25 times Caffeine's time. It is inverted, since the rows are throughputs.
+   */
   private static final Target NEAR_TARGET = Target.ratioAtLeast(1 / 1.25);
 
   private final String id;

@@ -104,7 +104,9 @@ final class MarkdownTables {
     return table.toString();
   }
 
-  /** Formats all results of a benchmark without targets, or nothing if it has not run. */
+  /**
+   * Formats a benchmark's results as a table with no target column, or returns "" if it has none.
+   */
   private static String values(List<ResultLine> lines, Benchmark benchmark, String title) {
     String rows =
         lines.stream()

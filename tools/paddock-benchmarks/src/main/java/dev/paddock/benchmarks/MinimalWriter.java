@@ -45,10 +45,10 @@ final class MinimalWriter implements RedisCacheWriter {
   private static final byte[] PLAIN_CHANNELS = {'P'};
   private static final byte[] ADOPTED = {'A'};
 
-  @SuppressWarnings("ArrayRecordComponent") // Loads are never compared.
+  @SuppressWarnings("ArrayRecordComponent") // Array equality does not matter: equals is unused.
   private record Load(byte[] key, byte[] lease, String owner, String grant) {}
 
-  @SuppressWarnings("ThreadLocalUsage") // A load belongs to one writer.
+  @SuppressWarnings("ThreadLocalUsage") // Not static, because each writer has its own loads.
   private final ThreadLocal<@Nullable Load> loads = new ThreadLocal<>();
 
   private final LettuceConnectionFactory factory;

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Paired samples of Paddock and a baseline, taken alternately. */
+/** Paired samples of Paddock and a baseline. Both samples of a pair ran the same workload. */
 final class Pairs {
   private final List<Double> ours = new ArrayList<>();
   private final List<Double> baselines = new ArrayList<>();

@@ -119,7 +119,7 @@ final class Recovery {
         Rows.RECOVERY_ERRORS.ofCounts(errors(ours), errors(plain)));
   }
 
-  /** Starts a fleet in which each instance has seen how long a healthy query takes. */
+  /** Starts a fleet and returns its trials. Each instance first learns the normal query time. */
   private List<Trial> trials(boolean withPaddock) {
     List<AnnotatedReader> fleet = new ArrayList<>();
     for (int i = 0; i < testbed.scale().processes(); i++) {

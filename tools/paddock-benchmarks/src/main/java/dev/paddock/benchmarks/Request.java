@@ -29,7 +29,7 @@ import java.util.List;
   @JsonSubTypes.Type(Request.Shutdown.class)
 })
 sealed interface Request {
-  /** The first request. It names Redis, and the servers to stop if the coordinator dies. */
+  /** The first request: the Redis URI, and the Redis processes to stop if the coordinator dies. */
   record Hello(String redisUri, List<Long> redisPids) implements Request {}
 
   /** Reads cached values as fast as possible. Each thread has its own key unless {@code oneKey}. */

@@ -41,7 +41,7 @@ record ResultLine(
     return Boolean.TRUE.equals(resolved());
   }
 
-  /** Returns whether the ratio's interval includes 1. */
+  /** Returns whether the ratio's confidence interval has a width and includes 1. */
   boolean showsNoDifference() {
     return ratio != null
         && interval != null
@@ -51,8 +51,8 @@ record ResultLine(
   }
 
   /**
-   * Returns false if the target ratio is within the confidence interval, and null if there is no
-   * target.
+   * Returns whether the samples decide the target: false if a target ratio lies within the
+   * confidence interval, and null if there is no target.
    */
   @JsonProperty
   @Nullable Boolean resolved() {

@@ -71,7 +71,7 @@ final class SpringOutboxWrites {
 
   static ResultLine measure(Testbed testbed, DataSource pool) {
     Scale scale = testbed.scale();
-    // A sample spans several relay polls, so that it includes marking most of its rows.
+    // Span several relay polls, so that the time includes marking the rows as delivered.
     long millis = scale.iterationMillis() * 4;
     Pairs pairs = new Pairs();
     try (var adopted = start(testbed, pool, true);

@@ -59,7 +59,7 @@ final class SpringRefresh {
         ZipfFleet nearExpiry = new ZipfFleet(scale, ttl, NEAR_EXPIRY);
         ZipfFleet atFraction = new ZipfFleet(scale, ttl, AT_FRACTION)) {
       List<ZipfFleet> fleets = List.of(baseline, nearExpiry, atFraction);
-      // A new JVM with empty caches would fall behind at the full rate, and time out.
+      // Ramp up the rate, because a new JVM with empty caches would fall behind and time out.
       for (int divisor : List.of(8, 4, 2, 1)) {
         send(fleets, CALLS_PER_SECOND / divisor, ttl.toMillis() / 2);
       }

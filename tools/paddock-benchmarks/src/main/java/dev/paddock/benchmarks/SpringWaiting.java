@@ -26,7 +26,7 @@ final class SpringWaiting {
   private static final int OUTAGE_CALLERS = 50;
   private static final int OUTAGE_KEYS = 5;
 
-  /** How many times longer a sample is than a hit sample. It must span many expiries and loads. */
+  /** Multiplies {@link Scale#sampleMillis}, so that a sample spans many expiries and loads. */
   private static final int SAMPLE_LENGTH_FACTOR = 25;
 
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
@@ -79,7 +79,7 @@ final class SpringWaiting {
         Rows.OPEN_IN_VIEW_ERRORS.ofCounts((double) ourErrors, (double) plainErrors));
   }
 
-  /** Measures uncacheable results. Each sample uses a new key, which Paddock must learn about. */
+  /** Measures never-cached results. Each sample has a new key, so its first callers still wait. */
   private ResultLine neverCached(WebShop ours, WebShop plain) throws InterruptedException {
     Pairs rates = new Pairs();
     for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {

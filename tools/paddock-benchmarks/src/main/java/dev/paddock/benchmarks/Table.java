@@ -81,7 +81,7 @@ final class Table {
         : ratio(interval.low()) + "-" + ratio(interval.high());
   }
 
-  /** Adds digits where rounding would make a missed target look met. */
+  /** Formats the ratio, with more digits if rounding would make a missed target look met. */
   static String ratio(ResultLine line) {
     String rounded = ratio(line.ratio());
     Target target = line.target();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Redis server and worker JVMs that the benchmarks run on. They all stop when this object is
- * closed or this JVM exits, even if it is killed.
+ * closed or this JVM exits. If this JVM is killed, any running worker stops Redis and itself.
  */
 final class Testbed implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofMinutes(5);

@@ -25,7 +25,7 @@ final class Timeline {
     calls.add(new Call(nanos, action));
   }
 
-  /** Returns when all calls have ended, and throws if one has failed. */
+  /** Starts each call at its time and waits for all of them. Throws if one fails. */
   void play() throws InterruptedException {
     calls.sort(Comparator.comparingLong(Call::dueNanos));
     ExecutorService threads = Executors.newCachedThreadPool();

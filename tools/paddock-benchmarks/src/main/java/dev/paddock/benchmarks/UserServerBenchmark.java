@@ -56,7 +56,8 @@ import org.jspecify.annotations.Nullable;
  * Benchmarks a user's own Redis, alternating between Paddock and plain commands.
  *
  * <p>The server may hold real data. The run's keys therefore have a unique prefix and a TTL, and
- * are deleted by name at the end. No command scans keys or changes a setting.
+ * are deleted by name at the end. The exception is the lock's fencing counter, which is kept if
+ * another lock uses it. No command scans keys or changes a setting.
  */
 final class UserServerBenchmark implements AutoCloseable {
   /** The TTL of the run's keys, which removes them if this process is killed. */
@@ -161,7 +162,7 @@ final class UserServerBenchmark implements AutoCloseable {
   /**
    * Runs all stages in order.
    *
-   * @param unmeasured receives a failed stage and all later ones, which would measure an outage
+   * @param unmeasured receives the first stage that fails, and the later ones, which are skipped
    */
   List<StageResult> measure(List<Unmeasured> unmeasured) throws InterruptedException {
     Map<String, Stage> stages = new LinkedHashMap<>();

@@ -17,7 +17,7 @@ final class VersionedRow {
     this.key = key;
   }
 
-  /** Returns the new version. */
+  /** Updates the row, and returns its new version. */
   int change() {
     return version.incrementAndGet();
   }

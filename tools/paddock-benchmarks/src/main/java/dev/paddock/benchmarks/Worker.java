@@ -283,7 +283,7 @@ final class Worker implements AutoCloseable {
     return new Reply.MixResult(nanos, loads.get(), usage.total().cpuNanos() - cpuBefore);
   }
 
-  /** Shares numbered calls among threads, and returns how many nanoseconds they took. */
+  /** Runs {@code count} calls on {@code width} threads, and returns the elapsed nanoseconds. */
   private long time(int count, int width, IntConsumer call) throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Void> task =
@@ -343,7 +343,7 @@ final class Worker implements AutoCloseable {
           });
     }
     runConcurrently(tasks);
-    // Reporting takes CPU from other JVMs whose callers may still be waiting.
+    // Delay the reply, so that it takes no CPU from JVMs whose callers are still waiting.
     TimeUnit.MILLISECONDS.sleep(REPORT_DELAY_MILLIS);
     long cpu = CpuClock.nanos() - cpuBefore;
     return new Reply.HerdTimes(List.copyOf(loadEnds), Arrays.stream(answers).boxed().toList(), cpu);

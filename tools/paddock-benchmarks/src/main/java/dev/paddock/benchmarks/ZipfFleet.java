@@ -130,7 +130,7 @@ final class ZipfFleet implements AutoCloseable {
     List.of(hotWaits, hotRefreshes, loads).forEach(count -> count.set(0));
   }
 
-  /** Waits for the calls in progress. */
+  /** Waits for the calls in progress, and returns the totals. */
   Counts finish() throws InterruptedException {
     threads.shutdown();
     if (!threads.awaitTermination(Testbed.TIMEOUT.toMillis(), MILLISECONDS)) {

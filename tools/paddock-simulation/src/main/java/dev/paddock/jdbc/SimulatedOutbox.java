@@ -68,7 +68,7 @@ public final class SimulatedOutbox {
       rows.forEach(row -> table.add(row, createdAt));
     }
 
-    /** Returns whether Redis confirmed every row. */
+    /** Delivers the committed rows, and completes with whether Redis confirmed all of them. */
     public CompletableFuture<Boolean> afterCommit() {
       return relay.delivery.deliver(rows, 1).thenApply(confirmed -> confirmed == rows.size());
     }

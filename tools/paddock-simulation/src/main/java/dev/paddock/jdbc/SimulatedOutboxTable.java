@@ -63,7 +63,10 @@ public final class SimulatedOutboxTable implements OutboxStore {
         open.stream().mapToLong(OutboxRow::dueAt).max().orElse(0));
   }
 
-  /** Sorts Redis generations by due time, because their IDs do not depend on the seed. */
+  /**
+   * Returns the first due row of each state. Delivered rows are ordered by due time, because their
+   * state is a Redis generation ID, which the seed does not determine.
+   */
   @Override
   public List<OutboxRow> heads() throws SQLException {
     Set<Long> states = new HashSet<>();

@@ -90,7 +90,7 @@ final class AppConnection extends RedisDeleter {
     return taken.thenCompose(ignored -> command.get());
   }
 
-  /** Reverses the keys, because the checks observe only the first and the value's key is last. */
+  /** Deletes the keys. The value's key is moved to the front, where the checks look for it. */
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
     byte[][] reversed = new byte[keys.length][];

@@ -85,7 +85,7 @@ final class BypassRules {
     }
   }
 
-  /** Returns whether a value in Redis may have ended the bypass. Any tenant's value counts. */
+  /** Returns whether the call's process may have seen a cached value, which ends its bypass. */
   private boolean hasFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.ranLoad() && other.answer != null)
@@ -93,7 +93,7 @@ final class BypassRules {
         .anyMatch(other -> other.sharesProcess(call) || maySignalTo(other, call));
   }
 
-  /** Returns whether a caller that found a value after its miss may have signalled this process. */
+  /** Returns whether {@code finder}, on finding a value, may have woken {@code call}'s process. */
   private boolean maySignalTo(TrafficCall finder, TrafficCall call) {
     return world.shape.tenants
         && finder.missed != TrafficCall.NEVER

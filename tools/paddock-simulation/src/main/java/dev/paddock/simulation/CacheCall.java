@@ -118,7 +118,7 @@ final class CacheCall {
     }
   }
 
-  /** Checks that an empty lookup did not overlook a fresh value with the given load start (I14). */
+  /** Checks that a lookup found nothing only if Redis had no fresh, trusted value (I14). */
   void checkMiss(long loadStartMillis) {
     // A value that was fresh when read may expire while the process is frozen.
     boolean frozen = process.machine.frozenNanos() > frozenAtStart;

@@ -42,7 +42,6 @@ final class CacheOperations {
     values = world.values;
   }
 
-  /** Records the start of a call. */
   CacheCall begin(CacheProcess process, String what) {
     CacheCall call = new CacheCall(world, process, what);
     calls.add(call);

@@ -127,7 +127,7 @@ final class CachePlans {
     if (kind != WorldType.MIXED || random.nextInt(4) > 0) {
       return plan;
     }
-    // An idle period of about the default TTL, so that values expire with default settings too.
+    // Insert a pause of about the default TTL, so that values expire with default settings too.
     long from = plan.steps().get(plan.steps().size() / 2).atMicros();
     long idle = 1_000 * random.nextLong(280_000, 300_000);
     return new Plan(

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class CacheProcess {
-  /** The timeout for opening the store. */
   static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   final String name;
@@ -55,7 +54,7 @@ final class CacheProcess {
   /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
   private long putFailedNanos = -1;
 
-  /** The server's time when the replay queue last had no room for the key; 0 if never. */
+  /** The Redis time at which the full replay queue last dropped the key's invalidation, or 0. */
   private long droppedMillis;
 
   /** Whether a read has queued the dropped invalidation again, as happens for adopted values. */

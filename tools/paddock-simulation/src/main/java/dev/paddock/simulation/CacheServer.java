@@ -21,7 +21,7 @@ final class CacheServer {
   private final World world;
   private final CacheSettings settings;
 
-  /** Null until a request has named the key's lease record. */
+  /** Null until the first two-key request for the value reveals the key of its lease record. */
   private @Nullable FillRules rules;
 
   CacheServer(World world, CacheSettings settings) {
@@ -48,13 +48,12 @@ final class CacheServer {
     }
   }
 
-  /** Returns false for MGET, which changes nothing, and for requests on unchecked keys. */
+  /** Returns whether the rules check a request: not if it is an MGET or concerns another key. */
   private boolean isRelevant(RedisRequest request) {
     return request.keys().isEmpty()
         || (!request.name().equals("MGET") && StoreKey.of(request.keys().get(0)).equals(valueKey));
   }
 
-  /** Records that the server has lost its data, or has gone back to older data. */
   void onDataLost(boolean rolledBack) {
     if (rules != null) {
       if (rolledBack) {

@@ -24,7 +24,7 @@ final class ChangeLogRoute implements DeliveryRoute {
 
   final ChangeLog log;
 
-  /** Whether this process has delivered a change while the log was unavailable. */
+  /** Whether this process has delivered a change that the change log has not yet learned of. */
   boolean hasUnloggedChange;
 
   private final World world;
@@ -38,7 +38,7 @@ final class ChangeLogRoute implements DeliveryRoute {
     this.log = ChangeLog.open(pod.paddock(), sharded, failure -> false);
   }
 
-  /** Counts a command of this process that the server has executed. */
+  /** Counts the GETs and change log commands that Redis has executed for this process. */
   void onExecuted(String command) {
     if (command.equals("GET")) {
       reads++;

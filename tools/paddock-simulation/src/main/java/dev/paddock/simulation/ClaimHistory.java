@@ -82,7 +82,7 @@ final class ClaimHistory {
     /** When a fill first stored this value. */
     long filled = NEVER;
 
-    /** Whether it was loaded without Redis, so that only its own process can invalidate it. */
+    /** Whether no lease protects this value, so only its own process's writes can invalidate it. */
     boolean unprotected;
 
     /** Whether an early refresh loaded this value. */
@@ -91,7 +91,9 @@ final class ClaimHistory {
     /** Whether a put was stored while this value was loading. */
     boolean overlappedPut;
 
-    /** Whether the load may be stored despite a put: it ran too long, or the key was deleted. */
+    /**
+     * Whether this load may be stored despite a later put, as when that put's value was deleted.
+     */
     boolean mayIgnorePuts;
 
     private Value(Pod pod, String key, @Nullable Write put) {
@@ -215,7 +217,7 @@ final class ClaimHistory {
     }
     return switch (write.effect) {
       case PUT -> !value.overlappedPut || (world.healthy && !value.mayIgnorePuts);
-      // Under faults, a later put may take the place of an eviction that revoked nothing.
+      // Under faults, a later put may supersede a pending eviction before it has revoked the lease.
       case EVICTION -> world.healthy || !value.overlappedPut;
       case FENCE -> world.healthy && value.filled > write.settled;
     };
@@ -238,7 +240,10 @@ final class ClaimHistory {
     }
   }
 
-  /** Checks that a fill did not overwrite a put, unless it made or refreshes that put (I22). */
+  /**
+   * Checks that a load overwrote a put's value only if the load's own method made that put, or if
+   * the load is an early refresh of that value (I22).
+   */
   void checkFill(String before, String after) {
     Write put = requireNonNull(values.get(before)).put;
     Value value = requireNonNull(values.get(after));
@@ -253,7 +258,7 @@ final class ClaimHistory {
     Value value = requireNonNull(values.get(after));
     lastPutStored.put(value.key, tick());
     if (value.put != null && value.put.madeByLoad != null && !before.isEmpty()) {
-      // Puts may land out of order, with or without revocations.
+      // The load's own put may have overwritten a newer put, which then cannot block the fill.
       value.put.madeByLoad.mayIgnorePuts = true;
     }
     Write replaced = putBy(value.pod, before);

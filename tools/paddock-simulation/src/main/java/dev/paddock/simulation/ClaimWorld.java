@@ -119,7 +119,7 @@ final class ClaimWorld extends FleetWorld {
         : optionBit(18) ? ConfirmLoads.ALWAYS : ConfirmLoads.NEVER;
   }
 
-  /** Returns the fraction of the TTL that makes a value due for refresh within 50 ms. */
+  /** Returns the fraction of the TTL that makes a value due for refresh after at most 50 ms. */
   private double refreshFraction() {
     return Math.min(0.5, 50.0 / (double) ttl.toMillis());
   }
@@ -244,7 +244,8 @@ final class ClaimWorld extends FleetWorld {
         if (name.equals("ADOPTED_DELETE")) {
           refused.add(request.client());
         } else if (name.equals("APP_DEL") && key.startsWith("pdk:")) {
-          // An eviction succeeds despite a rejected revocation, and a scan stops at the first.
+          // The eviction succeeds even if Redis rejects the DEL of a lease record. A clear stops
+          // revoking at that error, so any key may have kept its lease.
           KEYS.forEach(each -> history.recordRejection(app.pod, each));
         }
       } else if (name.equals("APP_SET")) {

@@ -51,7 +51,7 @@ final class DoubtChecks {
         || (call.transaction == null ? call.answered : call.transaction.ended) < time;
   }
 
-  /** Starts transactions for about twice the length of one, without overloading the source. */
+  /** Starts transactions steadily for about three load times, without overloading the source. */
   private void stream() {
     long span = 3 * loadNanos + 10 * TrafficHistory.SLACK;
     long gap = 3 * loadNanos / 2 / Math.min(world.shape.capacity, 6);

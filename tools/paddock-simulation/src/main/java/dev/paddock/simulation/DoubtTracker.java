@@ -11,7 +11,10 @@ import dev.paddock.ConfirmLoads;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tracks which processes have a key in doubt: for an hour after Redis reports a plain delete. */
+/**
+ * Tracks which processes have one key in doubt. With {@code confirm-loads=auto}, that lasts for an
+ * hour after Redis has reported a plain delete to the process.
+ */
 final class DoubtTracker {
   static final long DOUBT_NANOS = 3_600 * SECOND;
 

@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A run that violated an invariant. {@code keep} lists its steps, or is null for all of them. */
+/**
+ * A run that violated an invariant. {@code keep} lists the plan's steps to replay; null means all.
+ */
 record FailedRun(WorldType world, long seed, @Nullable Set<Integer> keep, Violation violation) {
   /** Returns the table row that adds this run to {@code SimulationTest} as a regression case. */
   String testRow() {

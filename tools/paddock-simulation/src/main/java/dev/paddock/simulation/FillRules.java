@@ -247,7 +247,7 @@ final class FillRules {
       valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
     }
     if (status.equals("WAIT") || status.equals("STALE")) {
-      // A caller that does not wait may fill under the holder's epoch.
+      // A caller that was refused the lease may still load, and fill under the holder's epoch.
       grants.put(owner + " " + words.get(3), generation);
       valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
     }
@@ -372,7 +372,7 @@ final class FillRules {
 
   /**
    * Returns whether the only change to the lease record is a higher sequence number. After a
-   * rollback, a fill raises the number to where it had been.
+   * rollback, a fill restores the sequence number that Redis lost.
    */
   private boolean isSeqRaised(@Nullable KeyState recordAfter) {
     String before = text(recordBefore);

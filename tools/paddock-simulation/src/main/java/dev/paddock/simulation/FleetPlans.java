@@ -50,7 +50,7 @@ final class FleetPlans {
 
   private FleetPlans() {}
 
-  /** Generates a plan. Half of the plans contain only the faults that are specific to the world. */
+  /** Generates a plan with the world's typical faults. Some plans also get the general faults. */
   static Plan generate(WorldType kind, SplittableRandom random) {
     if (kind == WorldType.CLAIMS) {
       return generateClaims(random);
@@ -101,7 +101,7 @@ final class FleetPlans {
     return random.nextInt(4) > 0 ? inBursts(plan, random.nextInt(5, 200)) : plan;
   }
 
-  /** Follows tag invalidations with an eviction, soon enough to happen within the same load. */
+  /** Adds a Redis eviction within 50 ms of most tag invalidations, so one load can span both. */
   private static Plan evictingNewMarkers(Plan plan, SplittableRandom random) {
     Plan result = plan;
     for (Step step : plan.steps()) {

@@ -33,7 +33,10 @@ final class HedgeRules {
     this.mayTakeOverEarly = mayTakeOverEarly;
   }
 
-  /** Returns a request's load metadata, followed by the lease to take over, if any; or "". */
+  /**
+   * Returns the hedging argument of a request, or "" if it has none. The argument holds 16 digits
+   * that describe the load, followed by the lease to take over, if any.
+   */
   private static String hedgeArg(RedisRequest request, int index) {
     String hedgeArg = request.args().size() > index ? RedisText.arg(request, index) : "";
     return hedgeArg.startsWith("N") ? hedgeArg.substring(1) : "";
@@ -50,7 +53,7 @@ final class HedgeRules {
     } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
       endsNanos = 0;
     } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
-      // A signal frees the lease, but may keep its epoch.
+      // A fill that only signals the waiters frees the lease too, although the epoch may stay.
       endsNanos = 0;
     } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
       // The load's metadata changed, and waiters may have seen either version.

@@ -43,7 +43,7 @@ final class HerdChecks {
     EXPIRY,
     EVICTION,
     PLAIN_DELETE,
-    /** An hour passes, so the value expires and the key is no longer in doubt. */
+    /** An hour passes, so the value expires and earlier plain deletes are forgotten. */
     QUIET_HOUR
   }
 

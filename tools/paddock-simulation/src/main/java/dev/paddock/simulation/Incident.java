@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
  *
  * <ul>
  *   <li>In an outage of 16 or 32 s, every query of hot or cold keys times out. A warm-up follows,
- *       in which one more does.
- *   <li>A warm-up queues for permits, and one query in 50 times out.
+ *       in which one more query times out.
+ *   <li>The loads of a cold cache queue for permits, and one query in 50 times out.
  *   <li>A few hot keys always time out, beside healthy keys.
  * </ul>
  *
@@ -53,7 +53,7 @@ record Incident(
     ALL
   }
 
-  /** Calls at random times within a span, for keys that no other stream has. */
+  /** A stream of calls at random times within a span. Each stream has its own keys. */
   record Calls(int fromMillis, int spanMillis, int count, int keys, Timeouts timeouts) {}
 
   static Incident generate(SplittableRandom random, TrafficLimit limit) {

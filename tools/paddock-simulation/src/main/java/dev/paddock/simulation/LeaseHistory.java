@@ -153,7 +153,10 @@ final class LeaseHistory {
     }
   }
 
-  /** Checks mutual exclusion. A lease may end any time after it was last valid, unless exempt. */
+  /**
+   * Checks mutual exclusion. A lease may end at any time after it was last seen to be valid, and an
+   * exempt lease at any time at all.
+   */
   void checkLinearizable() {
     List<Linearizability.Operation<String>> history = new ArrayList<>(grantHistory);
     for (GrantedLease mine : held) {
@@ -230,7 +233,7 @@ final class LeaseHistory {
       return !released && lease.isValid();
     }
 
-    /** Records an extension. Keeps the later deadline, since a wall clock jump can shorten it. */
+    /** Records an extension. The deadline never moves back, even if the wall clock has jumped. */
     void noteExtension() {
       long until = endOfValidity();
       if (until - validUntilClock > 0) {

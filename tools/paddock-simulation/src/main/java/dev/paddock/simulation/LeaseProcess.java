@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** One process of a lock simulation, from its start to its death. */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class LeaseProcess {
-  /** The timeout for opening the store. */
   static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   final String name;
@@ -53,7 +52,7 @@ final class LeaseProcess {
     this.onExtended = onExtended;
     name = "process" + slot;
     machine = world.newMachine();
-    // Over a slow link, one acquire can outlast several renewals of another holder.
+    // Use a long timeout on a slow link, so that one acquire can span several renewals.
     commandTimeout = Duration.ofMillis(world.plan.has(Kind.SLOW_LINK) ? 1_000 : 100);
   }
 

@@ -102,7 +102,7 @@ final class LeaseRules {
         && !previous.isEmpty()
         && previous.equals(RedisText.arg(request, 7))
         && owner(after).equals(owner)) {
-      // A handover: the predecessor releases in the same step.
+      // This is a handover: the same script call has released the previous holder's lease.
       previous = "";
       holder = null;
     }

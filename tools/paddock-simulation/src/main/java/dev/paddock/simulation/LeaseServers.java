@@ -41,7 +41,7 @@ final class LeaseServers {
   private static final StoreKey EPOCH = StoreKey.of("pdk:{redlock}:e");
   static final StoreKey COUNTERS = StoreKey.of("pdk:{redlock}:c");
 
-  /** The counter buckets to keep: the lock's own, and a few that represent the other thousand. */
+  /** The Redlock token counters that are simulated: the lock's own, and a sample of the 1,024. */
   static final Set<String> BUCKETS = Set.of("858", "0", "1", "2", "500", "1023");
 
   final boolean redlock;
@@ -152,7 +152,6 @@ final class LeaseServers {
         && server.text("INFO", "server").contains(epoch.fields().get("r"));
   }
 
-  /** Records that a server has lost data. */
   void onDataLost(int server) {
     LeaseRules checker = rules.get(server);
     if (checker != null) {

@@ -31,7 +31,7 @@ final class LimitProgress {
   }
 
   void check() {
-    // Every process learns of the others, and the limit recovers from any loss of its record.
+    // Load once in each process, so that all of them are registered with the limit in Redis.
     world.pods.forEach(pod -> get(pod, QUERY_TIME));
     world.awaitAnswers();
     world.pause(Duration.ofSeconds(3));
@@ -67,7 +67,7 @@ final class LimitProgress {
         "a load that needs a dead process's permit");
   }
 
-  /** Gives every permit to a load whose nested load may be queued in another process. */
+  /** Checks that nested loads finish although their outer loads hold all the permits. */
   private void checkNestedLoads() {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (int i = 0; i <= permits; i++) {

@@ -47,16 +47,18 @@ final class LimitRules {
   private static final int LONGEST_CALL_TIMEOUTS = 5;
   private static final int IN_PROGRESS_TIMEOUTS = 3;
 
-  /** How much longer a call waits if only other caches on its limit have timed out. */
+  /** The extra wait, in query timeouts, if only other caches that share the limit time out. */
   private static final int SHARED_EXTRA_TIMEOUTS = 2;
 
   /** Timeouts count as rare if fewer than one in this many loads of a process times out. */
   private static final int LOADS_PER_RARE_TIMEOUT = 20;
 
-  /** For how many timeouts a process may still reject calls, if it has since loaded a value. */
+  /**
+   * How long rejections may outlast the last timeout if a load has succeeded, in query timeouts.
+   */
   private static final int RECOVERY_TIMEOUTS = 3;
 
-  /** For how many timeouts a process may still reject calls, if it has loaded no value since. */
+  /** How long rejections may outlast the last timeout if no load succeeds, in query timeouts. */
   private static final int IDLE_TIMEOUTS = 10;
 
   private final TrafficWorld world;
@@ -68,7 +70,7 @@ final class LimitRules {
   /** The query timeout in nanoseconds, but at least a second, because remote waiters poll. */
   private final long timeout;
 
-  /** How long the processes may take to notice timeouts. Each needs a permit for its own loads. */
+  /** The time allowed for every process to get permits and see its own loads time out. */
   private final long noticeNanos;
 
   LimitRules(TrafficWorld world, TrafficLimit limit) {
@@ -134,7 +136,7 @@ final class LimitRules {
     }
   }
 
-  /** Returns whether the call may have shared an overloaded key's failure, as I28 allows. */
+  /** Returns whether the call may have got another load's timeout under overload (I28). */
   private boolean mayShareOverload(TrafficCall call) {
     SharingRules sharing = new SharingRules(world, history.of(call.arrival.key()));
     return !(call.answer instanceof TooManyLoadsException)
@@ -143,8 +145,8 @@ final class LimitRules {
   }
 
   /**
-   * Estimates the queue's length from the waiting callers. A cancelled caller counts for another
-   * 100 ms, starting from its miss if it was cancelled during its read.
+   * Returns whether the permit queue may have been full, judging by the number of waiting callers.
+   * A cancelled caller counts for 100 ms after its cancellation or its miss, whichever is later.
    */
   private boolean mayHaveFoundQueueFull(TrafficCall call) {
     long now = call.answered;
@@ -169,7 +171,7 @@ final class LimitRules {
         && keepsTimingOut(call, call::sharesProcess);
   }
 
-  /** Returns whether the selected loads had a recent timeout that was not a rare one. */
+  /** Returns whether the selected loads had timed out recently and often when the call ended. */
   private boolean keepsTimingOut(TrafficCall call, Predicate<TrafficCall> selected) {
     List<TrafficCall> own =
         loads.stream()

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Counts the queries that the source is running (I19). A load is exempt only if a permit may have
- * been lost: its process did not reach Redis for a whole lease time, or Redis lost its data.
+ * Counts the queries that the source is running (I19). A load is exempt from the limit if it may
+ * have lost its permit: Redis was unreachable or lost data, the load hung, or its process closed.
  */
 final class LoadCounter {
   private final FleetWorld world;

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that, without faults, tag markers neither hide a valid value nor revive one (I16). */
+/** Checks that tag markers never hide a valid value, or revive an invalidated one (I16). */
 final class MarkerLifetimes {
   private static final Duration TTL = Duration.ofDays(30);
 

@@ -26,7 +26,6 @@ record Mutation(
   /** A text replacement. {@code from} must occur exactly once in the file. */
   record Edit(String from, String to) {}
 
-  /** Returns the changed source. */
   String mutatedSource(Path home) throws IOException {
     String text = Files.readString(home.resolve(file));
     for (Edit edit : edits) {

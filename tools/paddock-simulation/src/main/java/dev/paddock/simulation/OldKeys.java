@@ -15,8 +15,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Counts the rounds of {@link ExternalWriter} after which Redis still holds an outdated value 30 s
- * later.
+ * Counts the series of saves ("rounds") by {@link ExternalWriter} after which Redis still holds an
+ * outdated value 30 s later.
  *
  * <p>{@code OldKeysTest} runs 80 seeds, and requires no more old keys than the control for each
  * pattern. For repeated saves and deletes before a commit together, it allows half as many, and a

@@ -34,7 +34,7 @@ class OutboxWorld extends FleetWorld {
   private final Map<Pod, SimulatedOutbox> outboxes = new HashMap<>();
   private final SimulatedOutboxTable table;
 
-  /** The number of processes that use the cache. Any other process only relays its outbox rows. */
+  /** The number of processes that use the cache. The others only run an outbox relay. */
   final int cacheUsers;
 
   private long databaseUpNanos;

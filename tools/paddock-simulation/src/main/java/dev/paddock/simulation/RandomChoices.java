@@ -16,7 +16,7 @@ import java.util.TreeSet;
 
 /** Decides which options a simulation run sets, and records the API methods that it uses. */
 final class RandomChoices {
-  /** The possible probabilities of setting an option. Below 0.5, defaults stay the most common. */
+  /** A run sets options with one of these probabilities. All are below 0.5, to favor defaults. */
   private static final double[] DEFAULT_CHANCES = {0, 0.1, 0.3, 0.45, 0.45};
 
   private static final Map<String, Double> SHORT_TIMES =
@@ -72,7 +72,7 @@ final class RandomChoices {
   private final Set<String> used = new HashSet<>();
   private final double defaultChance;
 
-  /** Sets the probabilities. Four worlds focus on a few options, and the others may set any. */
+  /** Sets the probability of each option for the given type of world. */
   RandomChoices(WorldType kind, SplittableRandom random) {
     this.random = random;
     boolean any =
@@ -128,7 +128,7 @@ final class RandomChoices {
     return used;
   }
 
-  /** Describes the chosen options, plus the next random number if more options will be chosen. */
+  /** Describes the choices for a seed's fingerprint. A random number stands for later choices. */
   String inputs() {
     boolean drawsMore = defaultChance > 0 || chances.containsKey("CallOptions.expectMiss");
     return new TreeSet<>(used) + (drawsMore ? " " + random.nextLong() : "");

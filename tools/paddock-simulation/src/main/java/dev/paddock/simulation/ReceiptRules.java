@@ -24,9 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ReceiptRules {
   private static final int MAX_CONFIRMING_LOADS = 3;
 
-  /**
-   * The minimum time for which the lease record of a load that stored nothing acts as a receipt.
-   */
+  /** How long Redis can still detect a plain delete after a load has ended without a value. */
   private static final long GRACE_NANOS = 59 * TrafficHistory.SECOND;
 
   /**
@@ -140,13 +138,14 @@ final class ReceiptRules {
     if (world.history.isFaultFree(load.loadStart)) {
       checkConfirmation(load, then);
     }
-    // Check the stored value, because all loads with one sequence number get the reply STORED.
+    // Read Redis to see if this fill won: loads that share a lease all get the reply STORED.
     if (load.arrival.name().equals(world.valueAt(key))) {
       receiptEnds = TrafficCall.NEVER;
       deleted = false;
       unconfirmed = load.unconfirmed;
       if (!unconfirmed) {
-        // Once reached, the limit on confirming loads also applies after the next delete.
+        // MAX + 1 mirrors adopted_fill.lua. It keeps confirming off for one more load, so that a
+        // delete by a load that is still running does not start a new series of confirming loads.
         confirmingLoads =
             then.confirmingLoads == MAX_CONFIRMING_LOADS ? MAX_CONFIRMING_LOADS + 1 : 0;
       }

@@ -36,7 +36,7 @@ final class RefreshRules {
         world.violate(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
       }
     } else if (name.equals("ADOPTED_REVOKE")) {
-      // A load's own eviction does not keep it from storing.
+      // The refresh evicted its own key, so it may store its result although the value is gone.
       expiries.remove(owner(request));
     } else if (name.equals("ADOPTED_FILL") && before == null && after != null) {
       long early = expiries.getOrDefault(owner(request), now) - now;

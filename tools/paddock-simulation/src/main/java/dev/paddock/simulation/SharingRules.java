@@ -88,7 +88,8 @@ final class SharingRules {
   }
 
   /**
-   * Checks that callers that waited from before a load share its value, even if it is not stored.
+   * Checks that a caller ran no load of its own after waiting through a whole successful load in
+   * its process. It must share that value, even if Redis did not store it (I25).
    */
   private void checkShared(TrafficCall call) {
     List<TrafficCall> here =
@@ -106,7 +107,10 @@ final class SharingRules {
     }
   }
 
-  /** Returns whether the call may have replaced an invalidated or overdue load just as it ended. */
+  /**
+   * Returns whether the call may have asked for the lease just before the given load ended, because
+   * that load was invalidated or overdue.
+   */
   private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
     return history.isFaultFree(call.loadStart)
         && call.loadStart - load.released <= SLACK
@@ -211,7 +215,10 @@ final class SharingRules {
             .noneMatch(call -> call.sharesProcess(load) && hasLostTwoLoads(call, load.loadStart));
   }
 
-  /** Returns whether a waiter that holds a connection saw a load without one time out. */
+  /**
+   * Returns whether the waiter must load for itself after a timeout, because it holds a database
+   * connection and the load that timed out did not.
+   */
   private boolean cannotShare(TrafficCall waiter, TrafficCall latest) {
     return waiter.transaction != null
         && latest.transaction == null
@@ -231,7 +238,7 @@ final class SharingRules {
   }
 
   /**
-   * Returns whether two awaited loads were lost, which allows an extra load even under overload.
+   * Returns whether the waiter has seen two loads lose their lease, and so may load without one.
    */
   private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)

@@ -64,7 +64,7 @@ final class TrafficApp {
     this.pod = pod;
     this.caches = caches;
     this.redis = new TrafficConnection(world, pod);
-    // Only incidents have several caches, and they write nothing.
+    // Use the first cache: only an Incident has several, and it makes no puts or evictions.
     this.writes = Coordinator.of(caches.get(0)).writes();
   }
 
@@ -224,7 +224,8 @@ final class TrafficApp {
               call.mayWrite(),
               call.hasDeferredPuts,
               null);
-      // The Spring module blocks for this revocation inside ClaimLoop; here it runs first.
+      // If the transaction has evicted this key, revoke the key's leases before claiming it. The
+      // Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.
       return world.isControl
           ? load(null)
           : (hasDeferredPut() ? DONE : fenceIfEvicted(call.transaction, redisKey))

@@ -87,7 +87,7 @@ final class TrafficCall {
   /** Whether the value was sent to Redis as unconfirmed, so that later callers load again. */
   boolean unconfirmed;
 
-  /** Whether later callers must not get this value if a plain delete occurs during the load. */
+  /** Whether Paddock must notice a plain delete during this load, and withhold its value (I34). */
   boolean detectsDeletes;
 
   /** Whether Redis reported a plain delete when it granted this load. */

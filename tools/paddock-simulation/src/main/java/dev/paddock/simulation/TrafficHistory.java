@@ -26,7 +26,10 @@ final class TrafficHistory {
 
   /** A plain delete, and the kind of value that it has removed. */
   record Delete(long at, Removed removed) {
-    /** Allows slack for a confirming load, which starts slightly after Redis has granted it. */
+    /**
+     * Returns whether this delete may have invalidated the load by that time. A confirming load is
+     * also affected by a delete between its grant and its start.
+     */
     boolean mayInvalidate(TrafficCall load, long time) {
       long from = load.loadStart - (removed == Removed.UNCONFIRMED_VALUE ? SLACK : 0);
       return removed != Removed.NOTHING && from <= at && at <= time;

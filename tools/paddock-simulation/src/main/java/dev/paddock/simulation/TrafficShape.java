@@ -37,7 +37,7 @@ final class TrafficShape {
   /** The minimum load time. It exceeds {@link TrafficHistory#SLACK}, so loads can be told apart. */
   static final long SHORTEST_LOAD_NANOS = 20_000_000L;
 
-  /** Whether the run has default settings and only saves and reads. Such runs count stale keys. */
+  /** Whether the run has only reads and saves, with default settings and no faults. */
   final boolean ordinary;
 
   final ConfirmLoads confirmLoads;
@@ -75,7 +75,7 @@ final class TrafficShape {
   /** The share of readers that run in a transaction, in thirds (0 to 3). */
   final int transactionalThirds;
 
-  /** For each key, the outcomes from which each call's is picked at random. */
+  /** The possible outcomes of a call, by key. Each call picks one at random. */
   private final List<List<Fate>> fates = new ArrayList<>();
 
   /** The incident that supplies the plan and the calls, or null for random traffic. */

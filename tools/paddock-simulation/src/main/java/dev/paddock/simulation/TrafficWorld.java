@@ -54,7 +54,7 @@ final class TrafficWorld extends FleetWorld {
   final Updates updates = new Updates(this);
   final boolean isControl;
 
-  /** Whether each process has run the method before. A limit without a queue can prevent that. */
+  /** Whether every warm-up call ran its method. A load limit without a queue may reject some. */
   boolean isWarm;
 
   private final WorldType kind;
@@ -65,7 +65,9 @@ final class TrafficWorld extends FleetWorld {
   /** The calls of the plan, without those that prepare the run or check its recovery. */
   private List<TrafficCall> planned = List.of();
 
-  /** Creates a run. The load limit has its own random stream, so it does not change the traffic. */
+  /**
+   * Creates a run. The load limit is drawn separately, so that drawing it does not alter the calls.
+   */
   static TrafficWorld of(
       WorldType kind,
       long seed,
@@ -305,7 +307,7 @@ final class TrafficWorld extends FleetWorld {
     }
   }
 
-  /** Puts or evicts for all tenants, as an instance outside the run would. */
+  /** Puts a value for all tenants, or evicts the key if it is null, directly on the server. */
   void write(String key, @Nullable String value) {
     Placement placement = shape.tenants ? Placement.SIGNALLED : Placement.DIRECT;
     trace.add("writer", () -> value == null ? "EVICTS " + key : "PUTS " + value + " in " + key);

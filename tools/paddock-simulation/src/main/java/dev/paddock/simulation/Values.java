@@ -44,7 +44,7 @@ final class Values {
   private final Map<String, Long> latestStarts = new HashMap<>();
   private int sequence;
 
-  /** Returns whether a value may be stored, and the allowed range of its TTL. */
+  /** Whether a value may be stored, and the allowed range of its TTL. */
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
 
   Values(World world, RandomChoices choices, CacheSettings settings) {

@@ -61,7 +61,10 @@ final class VersionOracle {
     raiseFloor(begun, guaranteedFloor(begun));
   }
 
-  /** Ends a write and returns the floor that it guarantees. An older concurrent put lowers that. */
+  /**
+   * Ends a write, and returns the oldest version that can be cached after it. That is the write's
+   * own version, unless a concurrent put of an older version may land later.
+   */
   long guaranteedFloor(WriteStart begun) {
     if (puts.containsKey(begun)) {
       puts.put(begun, ++tick);

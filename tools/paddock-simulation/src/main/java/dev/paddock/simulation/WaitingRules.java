@@ -73,7 +73,7 @@ final class WaitingRules {
       }
       boolean signalled = maySignal(call, awaited, from);
       if (signalled) {
-        // After another tenant's signal, a caller claims the key again and counts afresh.
+        // Another tenant's signal makes the caller claim the key again, with no failures counted.
         failures = 0;
       }
       if (key.otherLoads(call, from - 1, from - 1)
@@ -93,7 +93,7 @@ final class WaitingRules {
     }
   }
 
-  /** Returns whether a tenant may have signalled: after a load, or on finding its value cached. */
+  /** Returns whether another tenant may have woken the call, after loading or finding its value. */
   private boolean maySignal(TrafficCall call, List<TrafficCall> awaited, long end) {
     return world.shape.tenants
         && (awaited.stream().anyMatch(this::isLost)
@@ -116,7 +116,7 @@ final class WaitingRules {
         .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
   }
 
-  /** Returns whether a hedge needed a confirming load, which takes over this load's waiters. */
+  /** Returns whether a hedge ended first but unconfirmed, so waiters await its confirming load. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
     return key.otherLoads(load, load.loadStart, load.released)
         .anyMatch(
@@ -133,7 +133,7 @@ final class WaitingRules {
     return load.ending == Ending.CANCELLED
         || load.unconfirmed
         || key.isInvalidated(load, load.released + SLACK)
-        // A signal lasts a millisecond, after which another tenant may get the lease.
+        // Another tenant cannot use this value, so it has to claim the key again.
         || (world.shape.tenants && load.ending == Ending.VALUE);
   }
 
@@ -196,7 +196,7 @@ final class WaitingRules {
                     load.released > now
                         ? holdsLease(load, now)
                         : load.ending == Ending.VALUE && !load.unconfirmed)
-            // An additional load may get its reply from Redis before the lease holder does.
+            // Ignore an extra load without the lease, which may start just before the holder's.
             .filter(
                 load ->
                     load.loadStart < now - SLACK
@@ -220,7 +220,10 @@ final class WaitingRules {
         && !mayBeQueuedDuplicate(load);
   }
 
-  /** Whether a veto or a second failure was recent, and not followed by a value in this process. */
+  /**
+   * Returns whether the call may load without waiting: a recent load was vetoed or two have failed,
+   * and the call's process has loaded no value since.
+   */
   private boolean mayBypass(TrafficCall call) {
     long since = 0;
     for (TrafficCall load : key.loads()) {
@@ -244,8 +247,9 @@ final class WaitingRules {
   }
 
   /**
-   * Returns the latest end of the bypass after a load. The bypass depends on the load's duration,
-   * which a waiter that missed an eviction measures from the previous holder's start.
+   * Returns until when callers may skip waiting after a load that gave no value: for twice the
+   * load's duration. A waiter that did not notice an eviction measures that duration from the start
+   * of the previous lease holder's load.
    */
   private long bypassEnd(TrafficCall load) {
     return bypassEnds.computeIfAbsent(

@@ -106,7 +106,7 @@ abstract class World {
   /** Injects a fault that is specific to this world. */
   abstract void injectFault(Step step);
 
-  /** Returns whether the guarantees cover this fault now. If not, the fault is skipped. */
+  /** Returns whether to inject this fault now, or skip it because no guarantee would hold. */
   boolean mayInjectFault(Step step) {
     return true;
   }

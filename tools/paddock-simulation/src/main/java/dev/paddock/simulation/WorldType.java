@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * The scenarios that {@code --world} selects. Except in {@link #TRAFFIC} and the three worlds that
- * extend it, each run has three processes and 20 to 60 operations.
+ * extend it, each run has three processes and about 20 to 60 operations.
  */
 enum WorldType {
   /** One cache key and a versioned source, with short TTLs, leases and waits. */
@@ -71,7 +71,7 @@ enum WorldType {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Creates a run. {@code cut} may remove steps from its plan, and {@code traced} logs events. */
+  /** Creates a run. {@code planFilter} may remove steps, and {@code traced} turns on the trace. */
   World create(long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     return switch (this) {
       case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED ->
