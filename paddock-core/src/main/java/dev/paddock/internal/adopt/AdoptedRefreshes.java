@@ -145,7 +145,7 @@ final class AdoptedRefreshes implements Refreshes {
     return timeToLive == null || timeToLive.isNegative() ? 0 : RefreshSchedule.nanos(timeToLive);
   }
 
-  /** Forgets a missing key's expiry. The returned observer records the next value's expiry. */
+  /** Resets a missed key's schedule, and returns an observer that records its new expiry. */
   GrantObserver onMiss(byte[] key) {
     KeyState state = schedule.key(key);
     schedule.forget(state);

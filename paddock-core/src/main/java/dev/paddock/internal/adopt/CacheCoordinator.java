@@ -259,7 +259,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     return flights.releaseLeases();
   }
 
-  @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.
+  @SuppressWarnings(
+      "unchecked") // The cast is safe, because a claim's key is never passed to a loader or
+                   // fallback.
   private ClaimCall<K, V> call(
       byte[] key,
       CallOptions<K, V> terms,

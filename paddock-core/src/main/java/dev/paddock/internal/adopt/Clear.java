@@ -26,7 +26,7 @@ final class Clear {
     BACKGROUND,
     /** The clear has failed, and is queued for replay. */
     QUEUED,
-    /** The clear will not be replayed. Local readers delete its keys as they come to them. */
+    /** The clear will not be replayed. This process deletes each covered key before reading it. */
     DROPPED,
     /** The clear only revokes leases, and deletes no values. */
     REVOKING
@@ -39,8 +39,8 @@ final class Clear {
   State state;
 
   /**
-   * The keys that this process has written or deleted since the clear began. Each maps to whether
-   * that write revoked its leases, which a put does not always do.
+   * The keys that the clear skips, because this process has written, deleted or revoked them since
+   * it began. The value is true if the key's leases are revoked too, and false for a put.
    */
   final Map<KeyRange, Boolean> exempt = new HashMap<>();
 
@@ -83,7 +83,7 @@ final class Clear {
     return !attempt.isDone();
   }
 
-  /** Extends a dropped clear to a key, or to its whole pattern, as of a sequence number. */
+  /** Adds a key to a {@code DROPPED} clear. Adding a pattern makes it cover its whole range. */
   void include(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {

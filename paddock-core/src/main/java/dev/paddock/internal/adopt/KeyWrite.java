@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 final class KeyWrite {
   /** How this process's readers treat the key meanwhile, from least to most strict. */
   enum ReadGuard {
-    /** The write has not returned to its caller yet, so readers need not wait for it. */
+    /** Readers do not wait, because the write has not returned to its caller yet. */
     NONE,
     /** Readers wait a short time, and then take what the store has. */
     WAIT,
-    /** The key may still hold a value that the application believes it has removed. */
+    /** Readers wait, and ignore the stored value unless the write succeeds in time. */
     DISTRUST
   }
 
@@ -35,7 +35,10 @@ final class KeyWrite {
 
   boolean failed;
 
-  /** The digest of a put that failed. Its replay keeps that value, which may have been stored. */
+  /**
+   * The digest of a failed put's value. The put may still have reached Redis, so its replay deletes
+   * the key only if it holds a different value.
+   */
   @Nullable String digest;
 
   /** Completes with whether the latest attempt succeeded. */

@@ -199,7 +199,11 @@ final class Ledger {
         });
   }
 
-  /** Hands a key from a running pattern revocation to the caller; null if none covers it. */
+  /**
+   * Exempts a key from running pattern revocations, so that the caller can revoke its leases
+   * without waiting for the scan. Returns the deleter to use, or null if no revocation covers the
+   * key.
+   */
   @Nullable Deleter takeOverRevocation(KeyRange key) {
     return withLock(
         () -> {
@@ -218,7 +222,7 @@ final class Ledger {
     return keys.get(key);
   }
 
-  /** Starts another attempt at a failed write. Returns false if it needs none. */
+  /** Begins a new attempt. Returns false if the write has not failed or is being retried. */
   boolean restart(KeyWrite write) {
     return withLock(
         () -> {
@@ -286,9 +290,7 @@ final class Ledger {
         });
   }
 
-  /**
-   * Queues a failed write for replay unless it is superseded. Returns false if there is no room.
-   */
+  /** Records a failed write, and queues a replay if needed. Returns false if the queue is full. */
   boolean failed(KeyWrite write, @Nullable String digest, Throwable failure) {
     return withLock(
         () -> {

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Nobody waits for that step, which is where a stalled store holds it up. Only the second step can
  * remove a value: it is skipped if a put has begun since, and otherwise later writes wait for it.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // No stage here fails unobserved.
+@SuppressWarnings("FutureReturnValueIgnored") // Failures are recorded in the ledger.
 final class OrderedWrites implements Writes {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
@@ -50,7 +50,7 @@ final class OrderedWrites implements Writes {
   private final Ledger ledger;
   private final Revocations revocations;
 
-  /** A load that has exceeded {@code maxLoadTime} can still store its result for a while. */
+  /** Twice {@code maxLoadTime}, because an abandoned load can still store its result. */
   private final Duration longestLoad;
 
   OrderedWrites(CacheParts<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
@@ -276,11 +276,12 @@ final class OrderedWrites implements Writes {
     List<GrantedLoad<?, ?>> own = revocations.own(change);
     own.forEach(load -> load.fillAfter(write.attempt));
     CompletableFuture<?> revoked = revocations.revoke(change);
-    // A put may have to connect, which a thread of the store must not do.
+    // A put may block while it connects, so it must not run on the store's I/O thread.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
-          // Send a put even if its revocation failed: its value blocks fills on the same route.
+          // Send a put even if revoking the leases failed, as a fill does not overwrite the
+          // put's value. Only loads that the application stores itself can still do so.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             send(write, change.value(), command);
           } else {
@@ -488,7 +489,7 @@ final class OrderedWrites implements Writes {
     return ledger.queue.size();
   }
 
-  /** Replays the queue, and once more after the writes in progress, which may add to it. */
+  /** Replays the queue now, and again after the running writes, since those may fail too. */
   CompletableFuture<?> drain() {
     return CompletableFuture.allOf(ledger.queue.flush(), ledger.attempts())
         .thenCompose(ended -> ledger.queue.flush());

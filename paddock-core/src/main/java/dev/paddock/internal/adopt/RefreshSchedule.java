@@ -31,7 +31,7 @@ final class RefreshSchedule {
   private static final int WINDOW_LOADS = 3;
   private static final int MAX_DOUBLINGS = 5;
 
-  /** Keeps sums of times far from an overflow. */
+  /** The cap on TTLs, so that nanosecond arithmetic cannot overflow. */
   private static final Duration MAX_TTL = Duration.ofDays(3_650);
 
   private final Environment env;
@@ -42,7 +42,7 @@ final class RefreshSchedule {
   private final RefreshTable keys = new RefreshTable();
   private final LoadTimes loads = new LoadTimes();
 
-  /** The TTL that was seen last, which stands in for that of keys not seen before. */
+  /** The most recently seen TTL, used as an estimate for keys whose TTL is unknown. */
   private volatile long lastTtlNanos;
 
   RefreshSchedule(Environment env, CacheConfiguration<?, ?> config) {
@@ -61,7 +61,7 @@ final class RefreshSchedule {
     return keys.of(key, env.nanoTime(), firstCheckNanos());
   }
 
-  /** Returns the delay after which a value that exists now is due, whatever its age. */
+  /** Returns the delay before the first refresh check of a key whose expiry is unknown. */
   private long firstCheckNanos() {
     return (long) ((double) lastTtlNanos * refreshFraction);
   }
@@ -70,7 +70,7 @@ final class RefreshSchedule {
    * Counts a hit, and returns whether the key is due. With {@code earlyRefresh}, only hot keys can
    * be due, because other keys rarely have waiters. With {@code earlyRefreshAt}, any key can.
    */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // A lost hit only delays a request.
+  @SuppressWarnings("NonAtomicVolatileUpdate") // A lost increment only delays a refresh.
   boolean onHit(KeyState key) {
     long now = env.nanoTime();
     if (key.hits < RefreshTable.HOT_HITS) {
@@ -83,7 +83,7 @@ final class RefreshSchedule {
     return now - key.checkNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
   }
 
-  /** Returns true for one of the callers that have found the key due. */
+  /** Elects one of the callers that found the key due to request the refresh. */
   boolean tryTakeCheck(KeyState key) {
     long now = env.nanoTime();
     long check = key.checkNanos.get();
@@ -115,7 +115,10 @@ final class RefreshSchedule {
     scheduleCheck(key, leftNanos == 0 ? NO_EXPIRY_NANOS : untilDue(key, leftNanos, ttlNanos));
   }
 
-  /** Returns the delay until a refresh. A value near expiry may be new and have a short TTL. */
+  /**
+   * Returns the delay until a refresh. A value near its expiry is not refreshed immediately,
+   * because it may have just been put with a short TTL.
+   */
   private long untilDue(KeyState key, long leftNanos, long ttlNanos) {
     double asNew =
         beta > 0
@@ -148,7 +151,8 @@ final class RefreshSchedule {
       scheduleCheck(key, early);
       return null;
     }
-    // Commands take time, and clocks drift. A value that replaced this one expires much later.
+    // Allow for latency and clock drift. A newer value expires later, so it falls outside the
+    // range.
     long slack = SECOND_NANOS + age / 1_000;
     return RawValues.withTimeLeft(
         NANOSECONDS.toMillis(Math.max(0, left - slack)),
@@ -161,7 +165,7 @@ final class RefreshSchedule {
     onNewValue(key, ttlNanos);
   }
 
-  /** Assumes that another process's refresh succeeds, because that process retries if not. */
+  /** Reschedules a key that another process is refreshing, assuming that the refresh succeeds. */
   void onRefreshedElsewhere(KeyState key, long ttlNanos) {
     onNewValue(key, ttlNanos);
     key.expiry = null;

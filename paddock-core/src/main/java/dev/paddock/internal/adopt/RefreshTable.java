@@ -28,7 +28,7 @@ final class RefreshTable {
   static final class KeyState {
     private final long hash;
 
-    /** When a hit should next ask the store. */
+    /** The time from which a hit may request a refresh. */
     final AtomicLong checkNanos;
 
     /** Whether {@link #checkNanos} is based on the value's TTL or a backoff, not on a guess. */
@@ -47,7 +47,7 @@ final class RefreshTable {
     /** The duration of this process's last load of the key after a miss; 0 if none. */
     volatile long missNanos;
 
-    /** A value that must be left to expire, because its refresh seems to read the cache. */
+    /** The expiry of a value whose refreshes are discarded; see {@link SelfReads}. */
     volatile @Nullable KnownExpiry suspectedSelfRead;
 
     private KeyState(long hash, long nowNanos, long checkNanos) {

@@ -57,7 +57,8 @@ final class Revocations {
   }
 
   /**
-   * Returns the revocation that a reader must await. During a scan, it revokes the key by itself.
+   * Returns the revocation that a reader of the key must wait for, if any. If a pattern revocation
+   * covers the key, this revokes the key separately, so that the reader need not wait for the scan.
    */
   @Nullable Attempt pending(KeyRange key) {
     Runnable own =
@@ -76,7 +77,8 @@ final class Revocations {
 
   /**
    * Keeps later callers from joining loads that run without the store. Only a write's first attempt
-   * calls this, because its retries would prevent sharing for the whole outage.
+   * calls this, because detaching on every retry would keep callers from sharing loads for the
+   * whole outage.
    */
   void detachInProcess(KeyRange changed) {
     if (flights.inProcessKeys().isEmpty()) {
@@ -90,7 +92,7 @@ final class Revocations {
     }
   }
 
-  /** Revokes leases. All batches are sent immediately, since loads can store until they arrive. */
+  /** Revokes leases. Batches are sent concurrently, as any delay lets outdated loads store. */
   Pending fence(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     ranges.forEach(this::detachInProcess);
     List<CompletableFuture<?>> commands = new ArrayList<>();
@@ -181,7 +183,7 @@ final class Revocations {
     flights.detach(ledger.toStoreKey(key.twin()));
   }
 
-  /** Detaches loads before and after a command, which also revokes those that start meanwhile. */
+  /** Detaches loads before a command, and again after it for those that began in between. */
   private static CompletableFuture<?> detachAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
@@ -222,7 +224,7 @@ final class Revocations {
     return ownLoads(grants).filter(load -> load.key().equals(key));
   }
 
-  /** Returns the loads of a change's key, on either route, that are making the change. */
+  /** Returns the loads of the changed key whose own loader is making this change. */
   List<GrantedLoad<?, ?>> own(Change change) {
     return change.own().isEmpty()
         ? List.of()

@@ -57,7 +57,8 @@ final class SelfReads {
   }
 
   private boolean isQuick(KeyState key, long loadNanos) {
-    // A miss that was as quick as a read may have found a value that had just been stored.
+    // Ignore the key's own load time if it was as short as a read: that load may have read the
+    // cache too.
     long missNanos =
         key.missNanos > readNanos ? key.missNanos : MILLISECONDS.toNanos(misses.usualMillis());
     if (missNanos == 0) {

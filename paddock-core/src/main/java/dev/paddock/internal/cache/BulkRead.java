@@ -84,7 +84,7 @@ final class BulkRead<K, V> {
   private final CompletableFuture<BulkResult<K, V>> done = new CompletableFuture<>();
   private volatile boolean callerLeft;
 
-  /** Prepares a read of at least one key. If it is blocking, this thread must await it. */
+  /** Prepares a read of at least one key. A blocking read must be awaited on this thread. */
   BulkRead(
       CacheParts<K, V> cache,
       ReadPath<K, V> reads,
@@ -139,7 +139,7 @@ final class BulkRead<K, V> {
   private void beginChunk() {
     int from = startedKeys;
     int to = Math.min(distinctKeys.size(), from + cache.config().maxBulkSize());
-    // Pause before checking for a caller that has left, or its resume could come first.
+    // Pause before reading callerLeft, or the pause could undo a concurrent leave().
     background.pause();
     if (callerLeft || from == to) {
       background.resume();

@@ -54,7 +54,7 @@ final class Changes {
   private final Map<Long, CompletableFuture<@Nullable Void>> pending = new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
 
-  /** Puts that expired in a long queue are resent a few at a time, or they would expire again. */
+  /** Throttles resends of puts that missed their deadline, so that they don't miss it again. */
   private final LoadGate resends = new LoadGate(64, Integer.MAX_VALUE);
 
   Changes(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
@@ -121,7 +121,10 @@ final class Changes {
     return blocking ? done : onExecutor(done);
   }
 
-  /** A replay can overtake the key's pending puts, so the key is queued again after them. */
+  /**
+   * Queues an invalidation for a write that was rejected as overload. Its replay could overtake the
+   * key's pending puts, so a second invalidation is queued after them.
+   */
   private void queueRejected(StoreKey key, boolean hard) {
     order.afterPending(key, () -> invalidations.queueKey(key, true));
     invalidations.queueKey(key, hard);
@@ -179,8 +182,9 @@ final class Changes {
   }
 
   /**
-   * Keeps a queued tag invalidation or clear from hiding a later put. An asynchronous put accepts
-   * that miss, because waiting would let the caller's next tag invalidation overtake it.
+   * Replays queued tag invalidations and clears before a blocking put, so that they cannot
+   * invalidate its value later. An asynchronous put skips this and risks a miss, because the
+   * caller's next tag invalidation could overtake it while it waits.
    */
   private void awaitTagReplay(List<String> tags) {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
@@ -199,7 +203,7 @@ final class Changes {
     }
   }
 
-  /** Keeps a queued invalidation from removing the value of a later put. */
+  /** Replays the key's queued invalidation before a put, so that it can't delete the new value. */
   private void afterReplay(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
     var queued = cache.policy().pending();
     queued.replayKey(
@@ -295,7 +299,7 @@ final class Changes {
     return submit(key, true, blocking, returnWhenQueued);
   }
 
-  /** Ignores {@code returnWhenQueued}, and completes on a thread of the store. */
+  /** Invalidates a key, ignoring {@code returnWhenQueued}. May complete on an I/O thread. */
   CompletableFuture<@Nullable Void> invalidateConfirmed(StoreKey key) {
     return submit(key, true, true, false);
   }
@@ -407,7 +411,7 @@ final class Changes {
             : failure.describe(what.get()));
   }
 
-  /** Waits for a blocking write, which stays ahead of later ones if the wait is interrupted. */
+  /** Waits for a blocking write. After an interrupt, the key's later writes queue behind it. */
   void awaitInOrder(
       Supplier<StoreKey> key,
       CompletableFuture<@Nullable Void> done,

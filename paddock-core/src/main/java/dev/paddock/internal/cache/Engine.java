@@ -190,7 +190,7 @@ public final class Engine {
       longest = Math.max(longest, flight.loadingNanos());
     }
     boolean connected = !(gateway.store() instanceof LateStore late) || late.isConnected();
-    // A store that nobody needs must raise no alert.
+    // A lazily connected store that was never used counts as connected, to avoid false alerts.
     boolean unneeded = gateway.store() instanceof LateStore late && late.isUnused();
     return new PaddockState(
         !context.isClosed(),

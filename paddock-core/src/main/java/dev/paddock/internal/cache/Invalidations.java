@@ -140,7 +140,8 @@ final class Invalidations {
             then.accept(error);
             return;
           }
-          // Only now is the timestamp known, against which new local copies are checked.
+          // Update the near cache only now, because it needs the invalidation timestamp in the
+          // reply.
           cache.local().raised(label, millis);
           cache.events().tagInvalidated(request.key(), tag);
           Runnable settled =
@@ -232,7 +233,7 @@ final class Invalidations {
     return cleared;
   }
 
-  /** A clear has no hold-off, so a second one removes what was loaded from a lagging source. */
+  /** Clears again after {@code holdOff}, to remove values loaded from a lagging source. */
   private void clearAfterHoldOff() {
     Runnable clear = () -> tag(requireNonNull(cache.barriers()), Barriers.ALL, null, failure -> {});
     secondClear.getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L)).cancel();

@@ -127,7 +127,7 @@ final class ReadCoalescer<K, V> {
   private void send(Slot<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
-    // After a replay, the GET is sent by a thread of the store, which must not block.
+    // If a queued invalidation is replayed first, an I/O thread sends the GET, and must not block.
     Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.ask(
         cache,
@@ -139,8 +139,8 @@ final class ReadCoalescer<K, V> {
                 : gateway.store().read(key),
         (@Nullable ReadReply reply, @Nullable StoreException error) -> {
           if (reply instanceof ReadReply.Missing) {
-            // A miss runs no user code, so no caller's thread is woken. The calls go on as a group,
-            // because the next command is sent after all of them began.
+            // Handling a miss runs no user code, so it stays on this thread. The calls can share
+            // one lease request, because it is sent after all of them began.
             List<Call<K, V>> calls = listOf(first);
             addQueuedLoaders(calls, slot);
             sendNext(slot, key);

@@ -100,7 +100,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  /** Starts a call that need not read first; false if it has to. */
+  /** Starts a call that needs no initial GET. Returns false if the call needs one. */
   private boolean tryStartWithoutRead(Call<K, V> call) {
     Loader<K, V> loader = call.loader;
     if (!enabled || call.isDirect() || call.options.isBypassed()) {
@@ -119,7 +119,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return true;
   }
 
-  /** Starts calls for different keys, which read together. */
+  /** Starts calls for different keys, and batches their reads. */
   void startBatch(List<Call<K, V>> calls) {
     List<Call<K, V>> reading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {

@@ -70,7 +70,7 @@ final class RecentGenerations {
     return share(shard, latest, read);
   }
 
-  /** Shares only a read in progress, because the caller needs the present generation. */
+  /** Reads the current generation of all shards. Concurrent callers may share one read. */
   CompletableFuture<Generation> ofAllShards(Supplier<CompletableFuture<Generation>> read) {
     Shard all = shard(ALL_SHARDS);
     Reading latest = all.latest;

@@ -90,7 +90,7 @@ public final class StoreAside<V> implements Deleter {
     return result;
   }
 
-  /** Returns the gateway's deadline bounds the wait. */
+  /** Waits for a reply. It needs no timeout, because the gateway enforces one. */
   private static <T> @Nullable T await(CompletableFuture<@Nullable T> reply) {
     try {
       return reply.join();
@@ -104,7 +104,7 @@ public final class StoreAside<V> implements Deleter {
     return true;
   }
 
-  /** Ignores {@code keep}, so replaying a put that did arrive costs an extra load. */
+  /** Deletes the key even if its value matches {@code keep}, which only costs an extra load. */
   @Override
   public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
     StoreKey storeKey = storeKey(key);

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the writes to a key in order. A connection does not: a script that has to be loaded first,
- * a redirect or a retry lets a later command overtake an earlier one.
+ * Keeps the writes to a key in order. The connection alone does not guarantee that: a script that
+ * has to be loaded first, a redirect or a retry lets a later command overtake an earlier one.
  */
 final class WriteOrder {
   enum Kind {

@@ -12,9 +12,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The waiting calls that this process reports to the others on a load limit. A queued load keeps
- * its key's lease, so a waiter must pass its priority to that load or take the key over. Confined
- * to the limiter's serialized tasks.
+ * Tracks this process's waiting calls, and encodes them as tokens for the other processes that
+ * share a load limit. A load keeps its key's lease while it is queued for a permit, so its process
+ * must learn of remote waiters to raise the load's priority or give up the lease. Confined to the
+ * limiter's serialized tasks.
  */
 final class BlockedCalls {
   /** Prefix for a key that a caller waits for, so that a refresh of it gets priority. */
@@ -23,10 +24,10 @@ final class BlockedCalls {
   /** Prefix for a key that a loader waits for, and could load with its own permit. */
   static final String NESTED = "N";
 
-  /** A permit holder has long been waiting for a cache outside this limit, perhaps in a cycle. */
+  /** Token for a possible deadlock: a permit holder is stuck on a cache outside this limit. */
   static final String BLOCKED = "B";
 
-  /** The reserved permit is in use, so processes that reserve none must go on leaving it free. */
+  /** Token that tells processes without a reservation that the reserved permit is in use. */
   static final String RESERVED = "R";
 
   static final long BLOCKED_NANOS = 1_000_000_000L;

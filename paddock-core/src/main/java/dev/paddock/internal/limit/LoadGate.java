@@ -116,7 +116,7 @@ public final class LoadGate {
       return ticket;
     }
 
-    /** Admits a load without counting it, because another load is waiting for it. */
+    /** Admits a nested or bulk load without a permit, because queueing it could deadlock. */
     public Ticket enterUncounted() {
       Ticket ticket = new Ticket(this, () -> {});
       ticket.state = State.UNCOUNTED;

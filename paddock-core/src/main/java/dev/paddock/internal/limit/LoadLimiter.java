@@ -46,7 +46,7 @@ public final class LoadLimiter {
 
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /** Loads with a connection go first, but only this many in a row, so that others get a turn. */
+  /** How many loads with a database connection may jump the queue in a row. */
   private static final int MAX_OVERTAKES = 3;
 
   /** The recent timeouts of all caches that share this limit. */
@@ -69,7 +69,7 @@ public final class LoadLimiter {
   private final Set<Permit> borrowers = new LinkedHashSet<>();
   private final Set<Permit> connected = new LinkedHashSet<>();
 
-  /** Requests that the store has not been asked about, and those that the current report covers. */
+  /** New requests, which move to {@link #reported} when the next report is sent to the store. */
   private final Set<Permit> unreported = new LinkedHashSet<>();
 
   private final Set<Permit> reported = new LinkedHashSet<>();
@@ -111,7 +111,7 @@ public final class LoadLimiter {
     return state;
   }
 
-  /** Registers this process, so that it knows its share for an outage before the first load. */
+  /** Registers with the store before any load, to learn how many permits to use in an outage. */
   void start() {
     execute(lease::reportSoon);
   }
@@ -136,7 +136,7 @@ public final class LoadLimiter {
     return done.thenCombine(reserveDone, Boolean::logicalAnd);
   }
 
-  /** Reserves a permit for loads that have a connection, unless it is the only one. */
+  /** Reserves a permit for loads with a database connection, if the limit is at least 2. */
   public void reserve() {
     execute(
         () -> {
@@ -355,7 +355,8 @@ public final class LoadLimiter {
 
   private void report() {
     int wanted = running + foreground.size() + refreshes.size();
-    // Callers wait for the maxConcurrentLoads permits of refreshes, which makes those urgent too.
+    // If callers are queued at maxConcurrentLoads, refreshes may be holding them up, so all loads
+    // count as urgent.
     int urgent =
         !parkedForeground.isEmpty()
             ? wanted
@@ -424,7 +425,8 @@ public final class LoadLimiter {
         permit.queueLength = length;
         permit.listener.accept(Outcome.QUEUED);
         if (permit.released) {
-          // Its callers have left. The release runs after this loop, too late for the next load.
+          // Free the queue slot now for the next request, because release() does so only after this
+          // loop.
           dequeue(permit);
         }
       }

@@ -43,7 +43,7 @@ final class PermitLease {
   private static final long RESUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** How long the store has to disprove a suspected outage. */
+  /** How long to wait for a reply before a suspected outage is treated as real. */
   private static final long SUSPICION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final String UNREACHABLE = "cannot be coordinated through the store";
@@ -79,7 +79,7 @@ final class PermitLease {
   private long joinedNanos;
   private int processes;
 
-  /** The number of processes before an idle period, in which the store forgets idle processes. */
+  /** The process count before an idle period, kept because the store forgets idle processes. */
   private int formerProcesses;
 
   private @Nullable HintSubscription subscription;
@@ -102,7 +102,8 @@ final class PermitLease {
     this.limit = limit;
     this.isReserve = isReserve;
     this.size = isReserve ? 1 : limit.permits();
-    // The suffix is inside the braces, because ACLs allow pdk:limit:{*}. No name has a slash.
+    // The suffix goes inside the braces to match the ACL pattern pdk:limit:{*}. It cannot collide
+    // with another limit, because limit names contain no slash.
     this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;

@@ -9,9 +9,10 @@ import dev.paddock.spi.ShortLock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks how much more time the recent loads of a cache or load limit have spent timing out than
- * ending in any other way. It counts time instead of loads, because a timeout holds a permit for a
- * long time and a refused connection does not. Thread-safe.
+ * Detects that the loads of a cache or load limit keep timing out. A load that times out adds its
+ * duration to a balance, and any other load subtracts its duration. It counts time instead of
+ * loads, because a timeout holds a permit for a long time and a refused connection does not.
+ * Thread-safe.
  */
 public final class WastedTime {
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -19,7 +20,7 @@ public final class WastedTime {
   /** The cap on {@link #wasted}, so that a recovery is noticed quickly. */
   public static final int MAX_TIMEOUTS = 3;
 
-  /** How long timeouts are remembered if no other load ends, as a multiple of the latest. */
+  /** How long the balance lasts if no other load ends, in multiples of the latest timeout. */
   private static final int IDLE_TIMEOUTS = 10;
 
   private static final int RECOVERY_TIMEOUTS = 2;
@@ -30,7 +31,7 @@ public final class WastedTime {
   private volatile long latestNanos;
   private volatile int expiryInTimeouts;
 
-  /** Counted in timeouts, so that one long timeout does not count as several short ones. */
+  /** The balance. Each timeout adds at most 1, so that one long timeout cannot dominate it. */
   private volatile double wasted;
 
   public WastedTime(Environment env) {
@@ -65,7 +66,7 @@ public final class WastedTime {
     return env.nanoTime() - latestNanos < expiryInTimeouts * timeoutNanos;
   }
 
-  /** Returns whether this many timeouts have passed since a call began. */
+  /** Returns whether a call has lasted {@code timeouts} times as long as the latest timeout. */
   public boolean hasOutlasted(long startNanos, int timeouts) {
     return env.nanoTime() - startNanos >= timeouts * timeoutNanos;
   }

@@ -14,8 +14,8 @@
  *
  * <p>A load takes its key's lease before its permit, so that no permit is wasted on waiting for
  * another process. A queued load can therefore hold a lease that others wait for, and reports name
- * such keys. A queued refresh of one moves ahead in the queue. If a permit holder needs the key,
- * the queued load releases its lease.
+ * such keys. A queued refresh of such a key moves ahead in the queue. If a permit holder needs the
+ * key, the queued load releases its lease.
  *
  * <p>The permit that is reserved for callers with a database connection is a limit of its own. With
  * equal shares of one limit, a process whose share is stuck waiting for its pool would never get

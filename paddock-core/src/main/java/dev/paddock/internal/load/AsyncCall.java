@@ -32,7 +32,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
       boolean refresh,
       Executor executor) {
     super(key, storeKey, loader, options, startNanos, refresh);
-    // Calls that a loader chains to this one are nested too.
+    // Let the future's callbacks borrow the enclosing loader's permits for their own cache calls.
     this.executor =
         permits.isEmpty()
             ? executor

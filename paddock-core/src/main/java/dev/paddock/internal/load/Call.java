@@ -116,7 +116,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return claimant;
   }
 
-  /** Returns whether an annotated method or a cache-aside made the call, not a plain cache. */
+  /** Returns whether the call is from an annotated method or cache-aside, not the Cache API. */
   boolean hasClaimant() {
     return loader instanceof Claimant.Source;
   }
@@ -218,7 +218,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return false;
   }
 
-  /** Returns the loader that refreshes the key after this caller has left. Call it only to load. */
+  /**
+   * Returns the loader that refreshes the key after this caller has left. A bulk read's background
+   * batch then waits for this key, so the flight must either run the loader or skip the key.
+   */
   public @Nullable Loader<K, V> backgroundLoader() {
     return loader;
   }
@@ -229,7 +232,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Returns whether a load in this caller's context blocks the caller itself. */
   public abstract boolean blocks();
 
-  /** Returns the entry that has passed the tag check for this call. */
+  /** Returns the entry whose tags this call has already found valid, if any. */
   public @Nullable StoredEntry passedTagCheck() {
     return passedTagCheck;
   }
@@ -271,7 +274,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         && passed.markerVersions().equals(entry.markerVersions());
   }
 
-  /** Returns whether an entry that is due for a refresh answers this call immediately. */
+  /** Returns whether this call may be served an entry while that entry is being refreshed. */
   public boolean acceptsStale(EntryPolicy<V> policy, StoredEntry entry) {
     return accepts(policy, entry, policy.inStaleWindow(storeKey, entry, options));
   }

@@ -65,7 +65,7 @@ final class Callers<K, V> {
     late.add(call);
   }
 
-  /** Marks all callers as covered, just before a request is sent or a load begins. */
+  /** Marks all callers as having arrived before the lease request or load that starts next. */
   void coverAll() {
     covered.addAll(late);
     late.clear();
@@ -170,7 +170,7 @@ final class Callers<K, V> {
     timers.maxWait = timer.start(() -> expire(call), left);
   }
 
-  /** Returns the time spent waiting for a loader thread does not count towards {@code maxWait}. */
+  /** Excludes the time spent queued for a loader thread from each caller's {@code maxWait}. */
   void onAdmitted() {
     all().forEach(call -> call.timers().queuedNanos = engine.env().nanoTime() - call.startNanos);
   }

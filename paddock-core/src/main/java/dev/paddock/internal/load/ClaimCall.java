@@ -81,14 +81,14 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return true;
   }
 
-  /** Lets each caller send its own next claim, so that many waiters send theirs concurrently. */
+  /** Tells the caller to claim again itself, so that many waiters can do so in parallel. */
   @Override
   boolean tryLoadAlone() {
     onNotGranted(null);
     return true;
   }
 
-  /** Lets the caller go on without an answer, and ends its wait. */
+  /** Ends the caller's wait without a value or a lease. */
   public void release() {
     if (answer().complete(new Unstored(null)) || answer().isCancelled()) {
       Runnable endWait = onLeft;

@@ -47,7 +47,7 @@ final class CurrentLease {
     }
   }
 
-  /** Lets the lease expire, but keeps it for a fill that may still come. */
+  /** Stops renewal, but remembers the lease so that the load can still store its value. */
   void stopRenewing() {
     FillLease held = lease;
     if (held != null) {
@@ -55,7 +55,7 @@ final class CurrentLease {
     }
   }
 
-  /** Frees the lease in the store, but keeps it for a fill that may still come. */
+  /** Releases an owned lease, but remembers it so that the load can still store its value. */
   void releaseEarly() {
     FillLease owned = owned();
     if (owned != null) {

@@ -42,7 +42,7 @@ public final class Doubts {
     this.setting = RawValues.confirmLoads(cache.config());
   }
 
-  /** Puts a key in doubt if the store reports that it was deleted without Paddock. */
+  /** In {@code AUTO} mode, puts a key in doubt if it was deleted without Paddock. */
   void notice(StoreKey key, Reason reason) {
     if (setting == ConfirmLoads.AUTO
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {

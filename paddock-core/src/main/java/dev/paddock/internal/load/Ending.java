@@ -10,11 +10,11 @@ package dev.paddock.internal.load;
  * learn how many loads ended in each way.
  */
 enum Ending {
-  /** Returns the result was excluded from caching, or was a null that is not cached. */
+  /** The result was excluded from caching, or was a null that is not cached. */
   UNSTORED(1),
-  /** Returns the load failed, possibly for a reason specific to its caller. */
+  /** The load failed, possibly for a reason specific to its caller. */
   FAILED(100_000L),
-  /** Returns the load timed out or found its source unavailable; see {@link Failures}. */
+  /** The load timed out or found its source unavailable; see {@link Failures}. */
   OVERLOADED(100_000L * 100_000L);
 
   final long weight;

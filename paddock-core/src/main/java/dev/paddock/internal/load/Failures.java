@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Distinguishes an overloaded source from a failure that may be specific to one caller. It goes by
- * type and code, never by message or duration, because callers may get an overload's exception in
- * place of their own outcome. Types are matched by name, because core depends on none of their
+ * type and code, never by message or duration, because a wrong match would give one caller's
+ * exception to other callers. Types are matched by name, because core depends on none of their
  * libraries.
  *
  * <p>This runs in serialized tasks, so it calls only getters of the JDK and of those libraries. The
@@ -31,7 +31,7 @@ public final class Failures {
   private static final String WEB_CLIENT =
       "org.springframework.web.reactive.function.client.WebClientResponseException";
 
-  /** A failure is an overload if its causes match a counting rule and no excluding rule. */
+  /** The built-in rules for overloads. A match of an excluding rule overrides all others. */
   private static final List<Rule> RULES =
       List.of(
           // Any client
@@ -57,7 +57,7 @@ public final class Failures {
           counts("java.sql.SQLTransientConnectionException", Failures::gotNoConnection),
           counts("org.apache.tomcat.jdbc.pool.PoolExhaustedException"),
           counts("org.springframework.jdbc.CannotGetJdbcConnectionException"),
-          // Pools and Spring report a refused login with the types above.
+          // Exclude refused logins, which pools and Spring also report with the types above.
           new Rule(false, cause -> sqlState(cause) instanceof String s && s.startsWith("28")),
 
           // MongoDB

@@ -184,7 +184,7 @@ final class FillWriter {
                     key, lease.owner, lease.epoch, millis, graceMillis(lease.leaseMillis()), note),
         (outcome, error) -> {
           if (outcome == ExtendOutcome.INVALIDATED) {
-            // The waiters do not get the note, and may not have heard of the invalidation.
+            // The note was not stored, so release the lease to wake the waiters.
             releaseEarly(key, lease.owner);
           }
           done.complete(outcome == ExtendOutcome.EXTENDED);

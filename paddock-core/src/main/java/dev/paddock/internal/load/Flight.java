@@ -52,9 +52,7 @@ public final class Flight<K, V> {
   private final Acquisition<K, V> acquisition;
   private final LoadSupervisor<K, V> supervisor;
 
-  /**
-   * Ends the wait for admission, the {@code QUIET} state, or the pause after {@link #yieldLease}.
-   */
+  /** Times out the wait for admission, a backoff, or the pause after {@link #yieldLease}. */
   private final RestartableTimer timer;
 
   private volatile FlightState state = FlightState.NEW;
@@ -121,7 +119,7 @@ public final class Flight<K, V> {
     serial.execute(() -> onJoin(call));
   }
 
-  /** Ends a quiet flight, because its time is over or this process has changed the key. */
+  /** Ends the flight if it is only backing off between refreshes. */
   void endIfQuiet() {
     serial.execute(
         () -> {
@@ -329,7 +327,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** Keeps the loader of the last caller, which leaves with a stale value, for the refresh. */
+  /** Refreshes in the background with this call's loader, if no other caller is left to load. */
   void refreshAfter(Call<K, V> call) {
     if (callers.isEmpty() && background == null) {
       background = Background.of(call);
@@ -389,11 +387,11 @@ public final class Flight<K, V> {
     timer.start(Math.max(millis, 1) * 1_000_000L, this::endIfQuiet);
   }
 
-  /** Serves the covered callers. The value may be too old for the late ones, who read again. */
+  /** Serves the callers that arrived before the request. Later ones read the key again. */
   void onHit(@Nullable StoredEntry entry) {
     List<Call<K, V>> served = callers.covered();
     List<Call<K, V>> again = callers.late();
-    // Unsubscribing takes a system call, so the callers come first.
+    // Serve the callers before finish(), which makes a system call to unsubscribe.
     table.remove(key, this);
     table.forget(this);
     answers.serve(served, entry);
@@ -403,7 +401,7 @@ public final class Flight<K, V> {
 
   void onGranted() {
     if (callers.isEmpty() && admission == null && background != null && !background.isBatch()) {
-      // A caller took the stale value and left a refresh behind, which needs admission too.
+      // The load has become a background refresh, so it counts towards the limit on refreshes.
       admission = table.refreshes.enter(() -> {});
       if (admission == null || !admission.isAdmitted()) {
         onLoadRefused();
@@ -423,7 +421,7 @@ public final class Flight<K, V> {
     supervisor.requestPermits();
   }
 
-  /** Leaves a queued key to another process, whose loader needs it and has a permit. */
+  /** Releases a queued load's lease to another process that needs the key and has a permit. */
   void yieldLease(long nanos) {
     if (lease.owned() != null) {
       supervisor.end(false);
@@ -435,7 +433,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** Gives up the load, because a limit has neither granted it a permit nor kept it queued. */
+  /** Gives up a load that got no permit, and fails its callers. */
   void onLoadRefused() {
     supervisor.end(false);
     cache.events().loadRefused(key);
@@ -478,7 +476,11 @@ public final class Flight<K, V> {
     return true;
   }
 
-  /** Fails the waiting callers when the engine closes. The lease has already been released. */
+  /**
+   * Ends the flight because the engine is closing or nobody can run the load. Callers fail unless
+   * their value is already loaded or their thread is in the loader. The lease has already been
+   * released.
+   */
   void onClose() {
     lease.forget();
     LoadAttempt<K, V> load = supervisor.attempt();

@@ -8,7 +8,7 @@ package dev.paddock.internal.load;
 enum FlightMode {
   /** Other callers can join. */
   SHARED,
-  /** One caller's load that waits for no other. If the lease is taken, the load borrows it. */
+  /** One caller's load that runs even if another load holds the lease, and may still be stored. */
   BYPASS,
   /**
    * A transaction's load of a key in {@linkplain Doubts doubt}. It takes over the lease, so that

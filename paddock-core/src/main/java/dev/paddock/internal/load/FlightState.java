@@ -6,21 +6,25 @@ package dev.paddock.internal.load;
 
 /** The state of a {@link Flight}. {@code docs/internals/loads.md} draws the transitions. */
 enum FlightState {
-  /** Has sent nothing. It may be queued for a loader thread or a refresh permit. */
+  /** The flight has sent no command yet. It may be queued for a thread or a refresh permit. */
   NEW,
-  /** Is asking the store for the value or the lease. */
+  /** The flight is asking the store for the value or the lease. */
   ACQUIRING,
-  /** Its callers wait for another flight's load. */
+  /** The flight is waiting for another flight's load. */
   WAITING,
-  /** Has no callers and cannot refresh yet. It keeps each stale hit from requesting the lease. */
+  /**
+   * The flight has no callers, and cannot refresh the key for now, for example because another
+   * process holds the lease. It stays registered so that stale hits do not each start a new
+   * refresh.
+   */
   QUIET,
-  /** Waits for the permits of the load limits, and keeps its lease meanwhile. */
+  /** The load is waiting for a permit, and keeps any lease meanwhile. */
   QUEUED,
-  /** Has handed its load to a caller or the executor. */
+  /** The load has been handed to a caller or the executor. */
   LOADING,
-  /** Has a result, and waits for the store to say whether that is still current. */
+  /** The load has a result, and the store has yet to answer the fill or lease check. */
   FILLING,
-  /** Has sent its waiters away. Its loader may still run, and the result may still be stored. */
+  /** The flight has stopped waiting for its load, whose result may still be stored later. */
   ABANDONED,
   DONE;
 

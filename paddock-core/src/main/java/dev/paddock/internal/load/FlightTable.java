@@ -171,7 +171,7 @@ public final class FlightTable<K, V> {
     return true;
   }
 
-  /** Starts a claim's early refresh. A miss cannot join it, and waits through the store instead. */
+  /** Starts an adopted value's early refresh. Callers that miss wait for its lease instead. */
   public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
     call.startRefreshing(null);
     begin(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);

@@ -48,14 +48,15 @@ public final class GrantedLoad<K, V> implements Grant {
     return KeyRange.key((byte[]) run.key());
   }
 
-  /** Returns whether the load is still running, and belongs to the given cache's engine. */
+  /** Returns whether the load is still running, and shares an engine with the given cache. */
   public boolean isOpenIn(CacheParts<?, ?> cache) {
     return attempt.belongsTo(cache) && !ended.get();
   }
 
   /** Returns false if this process has changed the key since the load began. */
   public boolean isCurrent() {
-    // Stamps are striped, so a large transaction's other keys would look like a change.
+    // Avoid attempt.isCurrent(): its change counters are shared between keys, so a large
+    // transaction's writes to other keys would look like a change to this one.
     return !(attempt.detached || attempt.forgotten) || attempt.flight.isJoinable();
   }
 

@@ -66,7 +66,7 @@ final class Hedging<K, V> {
   private Bid bid = Bid.NONE;
   private int hedges;
 
-  /** Whether the callers have waited for another load, so that the next one replaces it. */
+  /** Whether the callers have already waited for an earlier load of the key. */
   private boolean replacesLoad;
 
   private CompletionStage<?> noteUpdates = CompletableFuture.completedFuture(true);
@@ -95,7 +95,7 @@ final class Hedging<K, V> {
     this.serial = serial;
   }
 
-  /** Decides who is asked to load first, if the load replaces another. */
+  /** Chooses the caller that runs the load, if it is a hedge or follows another load. */
   void chooseLeader() {
     if (policy.isOn() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
       callers.coverAll();
@@ -103,7 +103,7 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Prepares an attempt to get the lease, or to load without one. */
+  /** Returns the note for the next lease request, and the lease to take over, if any. */
   Bid bid(LoadAttempt.@Nullable Background<K, V> background) {
     if (toOvertake != null) {
       long encoded = policy.note(callers.all().get(0), 0).encode();
@@ -180,7 +180,7 @@ final class Hedging<K, V> {
     return holder == null ? 0 : engine.env().nanoTime() - holder.sinceNanos;
   }
 
-  /** Returns whether a caller has waited for so many loads that this flight should load. */
+  /** Returns whether any caller has exceeded {@link WaitPolicy#MAX_AWAITED_LOADS}. */
   boolean hasWaitedTooOften() {
     return callers.all().stream()
         .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
@@ -230,7 +230,7 @@ final class Hedging<K, V> {
     return leaves;
   }
 
-  /** Returns whether a caller that has just joined may wait for the holder at all. */
+  /** Returns whether a caller may wait for one more load. */
   boolean mayWait(Call<K, V> call) {
     return !policy.isOn() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
@@ -315,7 +315,8 @@ final class Hedging<K, V> {
 
   private long untilOverdue(Call<K, V> waiter) {
     LoadNote running = requireNonNull(note);
-    // Waiters must be watching the store as soon as another process may take over the lease.
+    // With a lease, use the shortest delay of any waiter in the fleet, so that local waiters are
+    // already watching the store when another process starts a hedge.
     boolean early =
         held != null ? policy.expectsConnections() : waiter.claimant().holdsConnection();
     long patience =
@@ -348,7 +349,8 @@ final class Hedging<K, V> {
     List<Call<K, V>> due = waiters().stream().filter(call -> untilOverdue(call) <= 0).toList();
     List<Call<K, V>> nested = due.stream().filter(this::mayBeNested).toList();
     if (!nested.isEmpty()) {
-      // Their result is not stored, because the enclosing load's result has to win.
+      // The running load may be waiting for these calls, so they load separately. Their result is
+      // not stored, so that it cannot displace the running load's.
       nestedLoads++;
       overdue = true;
       nested.forEach(this::dismiss);
@@ -390,7 +392,11 @@ final class Hedging<K, V> {
         || former.stream().anyMatch(each -> !each.call.isGone());
   }
 
-  /** Returns the former waiters that run no load of their own. Late ones must pass the test. */
+  /**
+   * Returns the waiters that moved to another flight but can still use this load's result.
+   *
+   * @param late decides for those that joined after the load began
+   */
   List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
     for (FormerWaiter<K, V> each : former) {
@@ -423,7 +429,7 @@ final class Hedging<K, V> {
     load = null;
   }
 
-  /** Counts a lost load for each waiter, because the loading caller has left. */
+  /** Adds the load to each waiter's history after its caller was interrupted or left. */
   void onLeaderLeft() {
     FillLease lost = held;
     if (lost != null) {

@@ -63,7 +63,7 @@ final class HolderWatch {
     this.tryServe = tryServe;
   }
 
-  /** Starts remembering notifications, because the poll being sent may miss their changes. */
+  /** Buffers notifications until the poll is answered, because its reply may predate them. */
   void onPollSent() {
     waiting = false;
     notified = false;

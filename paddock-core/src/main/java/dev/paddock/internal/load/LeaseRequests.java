@@ -44,7 +44,7 @@ final class LeaseRequests<K, V> {
   /** The tag markers as of the latest grant; null if the cache uses none. */
   volatile @Nullable MarkerSnapshot markers;
 
-  /** Whether the callers may borrow the holder's lease instead of waiting, after the next reply. */
+  /** Whether the callers may load without waiting if the next reply finds the lease taken. */
   volatile boolean borrows;
 
   private long sentNanos;
@@ -58,7 +58,7 @@ final class LeaseRequests<K, V> {
   private int releasesSeen;
   private boolean contended;
 
-  /** The {@link Ending} tally in the latest reply; negative unless that made the callers wait. */
+  /** The {@link Ending} counter when the lease was last found taken, or -1 if unknown. */
   private long tally = -1;
 
   LeaseRequests(FlightTable<K, V> table, StoreKey key) {
@@ -134,7 +134,8 @@ final class LeaseRequests<K, V> {
           }
         },
         late -> {
-          // Granted after the timeout: it would block the key for a whole lease.
+          // Release a lease that was granted after the timeout, or it blocks the key until it
+          // expires.
           if (late.granted()) {
             table.writer.release(key, asking, 0);
           }
@@ -180,10 +181,11 @@ final class LeaseRequests<K, V> {
         || reply.status() == AcquireReply.Status.STALE;
   }
 
-  /** Returns the tally's increase while the callers waited. Call it before {@link #observe}. */
+  /** Returns how much the {@link Ending} counter has grown. Call it before {@link #observe}. */
   long takeTally(AcquireReply reply) {
     long before = tally;
-    // A retry may overtake the release of the load that it retries, which must not count twice.
+    // This request may have overtaken the release of this process's own failed load. Take no
+    // baseline then, or that failure would be counted twice.
     boolean overtook = before < 0 && table.writer.isTallying(key);
     tally = isHeld(reply) && !overtook ? reply.tally() : -1;
     // The tally can shrink, because older Paddock versions reset it when they take the lease.
@@ -254,7 +256,7 @@ final class LeaseRequests<K, V> {
       events.unstorable(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }
-    // Adaptive waiting counts lost loads for each caller, and stores the load that follows them.
+    // Adaptive waiting has its own limit, WaitPolicy.MAX_AWAITED_LOADS.
     return releasesSeen >= MAX_RELEASES && !table.waiting.isOn()
         ? "two loads in other processes stored nothing"
         : null;

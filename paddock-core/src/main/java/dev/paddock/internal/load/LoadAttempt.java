@@ -49,7 +49,7 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * What a load starts from.
+   * The results of the lease request that a load needs.
    *
    * @param replaced the old value that came with the grant, if any
    * @param markers the tag markers as of the grant; null if the cache uses none
@@ -205,7 +205,7 @@ final class LoadAttempt<K, V> {
     return run;
   }
 
-  /** Encodes the value on the loader's thread. Even an unstored value needs a size and copies. */
+  /** Encodes the value on the loader's thread, both for storing it and for copying it. */
   private void encode(LoadRun<K, V> ended) {
     if (ended.isSkipped() && !copiesSkippedValues()) {
       return;
@@ -242,7 +242,7 @@ final class LoadAttempt<K, V> {
     return call == leader && call.blocks() && !run().isNonBlocking();
   }
 
-  /** Returns whether a cache has the same engine, whose adopted caches share their keys. */
+  /** Returns whether a cache uses this load's engine, and may therefore share its keys. */
   @SuppressWarnings("ReferenceEquality") // An engine has one context.
   boolean belongsTo(CacheParts<?, ?> other) {
     return cache.engine() == other.engine();
@@ -288,15 +288,15 @@ final class LoadAttempt<K, V> {
     return !forgotten && stamp.get() == cache.local().stamp(key);
   }
 
-  /** Keeps the load current after a change that it has made itself. */
+  /** Keeps the loader's own write to the key from counting as an invalidation. */
   void ignoreOneChange() {
     stamp.incrementAndGet();
   }
 
   /**
-   * Returns whether a late caller may get the result without the store's proof that it is current.
-   * A call that has moved here from another flight may be older than this load. In an outage
-   * nothing can be proven, and callers must not wait for one load after another.
+   * Returns whether a caller that joined during the load may share its result without the store
+   * confirming that it is current. That holds if the call began before the load, or if both run
+   * without the store, where callers would otherwise wait for one load after another.
    */
   boolean needsNoProof(Call<K, V> call) {
     return call.startNanos - startNanos < 0

@@ -52,7 +52,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** The encoded value, which {@link LoadAttempt} sets after the loader has returned. */
   EntryCoder.@Nullable Payload payload;
 
-  /** Null if the load bypasses the cache. Nested calls then borrow {@link #callerPermits}. */
+  /** The load's permits; null if it bypasses the cache and uses {@link #callerPermits}. */
   @Nullable LoadPermits<K, V> permits;
 
   List<Permit> callerPermits = List.of();
@@ -128,7 +128,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     }
   }
 
-  /** Ends the run without a result, because the caller in whose context it runs has left. */
+  /** Ends the run without a result, so that another caller or a retry can load the key. */
   void giveUp() {
     givenUp = true;
     failure = new CancellationException("all callers left before the load started");

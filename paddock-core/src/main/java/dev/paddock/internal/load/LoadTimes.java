@@ -7,7 +7,7 @@ package dev.paddock.internal.load;
 import dev.paddock.spi.ShortLock;
 import java.util.Arrays;
 
-/** The durations of one method's most recent loads. Thread-safe. */
+/** The durations of the most recent loads of one method or cache. Thread-safe. */
 public final class LoadTimes {
   private final ShortLock lock = new ShortLock();
   private final long[] millis = new long[16];

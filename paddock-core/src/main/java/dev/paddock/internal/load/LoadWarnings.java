@@ -39,7 +39,7 @@ public final class LoadWarnings {
   private final Wording wording;
   private final RecentEndings recent;
 
-  // The application's code bounds the number of methods.
+  // Needs no eviction, because an application has a fixed number of methods.
   private final Map<List<Object>, Long> lastLoggedNanos = new ConcurrentHashMap<>();
 
   private volatile Supplier<String> limitSetting =

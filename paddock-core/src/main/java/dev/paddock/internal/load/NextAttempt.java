@@ -79,7 +79,10 @@ public final class NextAttempt {
     return inProcess;
   }
 
-  /** Makes the call skip the store. After an overdue load, it checks {@code storeIsBack}. */
+  /**
+   * Makes the call skip the store. If it later stops waiting for an overdue load, it uses the store
+   * again provided that {@code storeIsBack} returns true.
+   */
   public void stayInProcess(BooleanSupplier storeIsBack) {
     this.storeFailed = true;
     this.inProcess = true;

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * A caller that bypasses the other loads of its key, but is queued for a permit. It leaves the
- * queue if one of them brings a value. Otherwise a whole herd would go on loading, a few at a time.
- * Confined to its flight's serialized tasks.
+ * Takes a {@link FlightMode#BYPASS} load out of the permit queue once another load has produced a
+ * value for its key. Otherwise every queued caller would still run its own load. Confined to its
+ * flight's serialized tasks.
  */
 final class QueuedBypass<K, V> {
   private final Flight<K, V> flight;
@@ -25,7 +25,8 @@ final class QueuedBypass<K, V> {
 
   /** Ends the flight and returns true if its caller no longer needs a load of its own. */
   boolean tryLeave() {
-    // Others wait for the lease holder's load, and a key in a batch leaves only with its batch.
+    // Stay queued if this load owns the lease, since others wait for it, or if it has joined a
+    // batch.
     if (parts.lease().owned() != null
         || flight.state() != FlightState.QUEUED
         || parts.callers().isEmpty()) {

@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch it, so
  * it can be lost to Redis's eviction policy, or expire before a value with a time to idle.
  *
- * <p>There is also none for a TTL of 100 ms or less, or a minute after a load stored nothing. A
- * transaction's commit removes the receipt of a value that was loaded since its eviction, and
- * callers that were about to confirm that value then take it.
+ * <p>A value with a TTL of 100 ms or less gets no receipt. A receipt is also gone a minute after a
+ * load that stored nothing. A transaction's commit removes the receipt of a value that was loaded
+ * since its eviction, and callers that were about to confirm that value then accept it unconfirmed.
  */
 final class Receipts {
   /** How many receipts of loads without waiters may exist at a time. */
@@ -40,7 +40,7 @@ final class Receipts {
   private final Doubts doubts;
   private final long startNanos;
 
-  /** When each receipt of the budget expires, in nanoseconds since the start. */
+  /** The expiry of each receipt that counts towards the cap, relative to {@link #startNanos}. */
   private final AtomicLongArray expiries;
 
   private final AtomicInteger nextSlot = new AtomicInteger();
@@ -80,7 +80,7 @@ final class Receipts {
         fill.key(), fill.owner(), fill.entry(), fill.ttlMillis(), receipt, millis);
   }
 
-  /** Returns whether a delete during this load would go unnoticed, as its key had no value. */
+  /** Returns whether waiters must reload, because an unseen delete may have raced this load. */
   private boolean needsConfirmation(LoadAttempt<?, ?> load) {
     return load.flight.mode == FlightMode.OWN
         || load.reason == Reason.UNSEEN_DELETE
@@ -98,7 +98,7 @@ final class Receipts {
     return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - LEAD_MILLIS);
   }
 
-  /** Takes the budget's next slot if its receipt has expired. */
+  /** Reserves room for the receipt of a load without waiters; false if the next slot is in use. */
   private boolean tryTakeSlot(long millis) {
     int slot = nextSlot.getAndUpdate(last -> (last + 1) % BUDGET);
     long now = engine.env().nanoTime() - startNanos;

@@ -107,11 +107,13 @@ final class Settlement<K, V> {
       load.keepForOutage();
     }
     parts.hedging().onLoaded(load, outcome);
-    // For an adopted key, the store reports that it is full only after checking the lease.
+    // REFUSED (out of memory) also rules out an invalidation of an adopted key, because the store
+    // checks the lease first.
     boolean proven =
         FillWriter.isProof(outcome)
             || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
-    // The store cannot see another client's delete. Callers that ask again confirm the value.
+    // Another client may have deleted the key unnoticed during an unconfirmed load, so callers that
+    // joined after it began must ask the store again.
     boolean confirmed = request.receipt() != FillRequest.Receipt.UNCONFIRMED;
     answerCallers(proven && confirmed && load.mayShare(request));
     load.settled.complete(outcome);
@@ -182,7 +184,8 @@ final class Settlement<K, V> {
   void onFailure(Failures.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
-    // The backoff of a refresh is local, because one in the store would outlast the value.
+    // RefreshSchedule backs off early refreshes, because a backoff in the store could outlast the
+    // value and fail later misses. One caller's denied access must not fail others.
     Duration coolDown =
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
             ? Duration.ZERO

@@ -9,7 +9,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the bypass for uncached results to values that the application cannot deserialize.
+ * Lets callers load without waiting if a key's values repeatedly fail to deserialize.
  *
  * <p>Callers share the first load that replaces such a value, which may just predate a deployment.
  * If the key is still unreadable soon afterwards, waiting is useless, so they run their own
