@@ -92,7 +92,7 @@ final class Acquisition {
     }
   }
 
-  /** Returns 0 before the etcd lease is granted. */
+  /** Returns the ID of the key's etcd lease, or 0 if etcd has not granted one yet. */
   long etcdLease() {
     KeyTtl known = ttl();
     return known == null ? 0 : known.etcdLease();

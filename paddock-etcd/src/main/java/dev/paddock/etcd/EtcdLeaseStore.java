@@ -92,7 +92,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     this.watches = new Watches(members, environment);
   }
 
-  /** Completes when a majority has answered. */
+  /** Tests the connection with a read, which needs a majority of the members. */
   CompletionStage<?> probe(Duration timeout) {
     return new Commands(members, environment, timeout)
         .send("OPEN", "store", client -> client.getKVClient().get(LeaseRecord.key("")));
@@ -171,7 +171,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           boolean notWritten =
               own.stop() == Acquisition.State.GRANTING
                   || !Failures.of("ACQUIRE", request.name(), error).mayHaveHappened();
-          // If the key may exist, the engine sends a release, which needs the acquisition.
+          // If the key may have been written, keep the acquisition for the release that the engine
+          // will send.
           if (notWritten) {
             discard(request.owner(), own, own.etcdLease());
           }
@@ -412,7 +413,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                 discard(owner, own, own.etcdLease());
                 return CompletableFuture.completedFuture(deleted);
               }
-              // The put may still be on its way.
+              // The put may still be in transit. Revoking its etcd lease makes it fail.
               return revoke(name, own.etcdLease())
                   .thenApply(
                       revoked -> {
@@ -457,7 +458,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   .Then(Op.delete(key, DeleteOption.DEFAULT))
                   .commit();
             })
-        // A resent copy may have deleted the key first. The holder's watch reports a real loss.
+        // If the delete was sent twice, the other copy may have removed the key, so report success.
+        // If the lease was really lost, the holder's watch reports that.
         .thenApply(answer -> answer.isSucceeded() || copies.get() > 1);
   }
 
@@ -512,7 +514,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                               .commit())
                   .thenApply(
                       answer -> {
-                        // The comparison also fails if another copy of this command came first.
+                        // Check the key's lease instead of the transaction's result, because a
+                        // resent copy of this command may already have moved the key.
                         KeyValue now = firstOrNull(answer.getGetResponses().get(0));
                         boolean moved = now != null && now.getLease() == lease.getID();
                         revokeInBackground(moved ? found.getLease() : lease.getID());

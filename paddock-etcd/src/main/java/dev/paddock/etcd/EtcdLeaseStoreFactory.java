@@ -61,7 +61,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
           .probe(options.connectTimeout())
           .toCompletableFuture()
           .get(options.connectTimeout().plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
-      // The check goes on in the background if it is slow.
+      // Wait at most one command timeout. A slower version check continues in the background.
       store
           .checkVersions(options.connectTimeout())
           .completeOnTimeout(false, options.commandTimeout().toNanos(), TimeUnit.NANOSECONDS)

@@ -21,7 +21,7 @@ final class KeyTtl {
    *   to an etcd lease that the key is about to leave.
    */
 
-  /** A move to an etcd lease of the given length. */
+  /** A numbered attempt to attach the key to a new etcd lease of the given duration. */
   record Move(long number, long millis) {}
 
   private final Environment environment;
@@ -77,7 +77,7 @@ final class KeyTtl {
     }
   }
 
-  /** Begins a move, after the key has been read. Returns null once the holder has finished. */
+  /** Begins a move, or returns null after {@link #finish}. The caller reads the key first. */
   @Nullable Move beginMove(long leaseMillis) {
     lock.lock();
     try {
@@ -100,7 +100,10 @@ final class KeyTtl {
     }
   }
 
-  /** Keeps extensions in progress from replacing the TTL of a minimum hold. */
+  /**
+   * Forbids further moves, so that an extension in progress cannot overwrite the TTL that a release
+   * sets for {@code holdAtLeast}.
+   */
   void finish() {
     lock.lock();
     try {

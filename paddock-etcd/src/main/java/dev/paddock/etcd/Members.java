@@ -45,7 +45,7 @@ final class Members {
     return clients.get(index % size());
   }
 
-  /** Records that a command first sent to one member was answered by another. */
+  /** Prefers member {@code to}, which answered a command that was first sent to {@code from}. */
   void recordFailover(int from, int to) {
     if (from != to % size() && preferred.compareAndSet(from, to % size())) {
       LOGGER.log(
@@ -57,7 +57,7 @@ final class Members {
     }
   }
 
-  /** Cuts short gRPC's reconnect backoff, which grows to two minutes. jetcd has no API for it. */
+  /** Resets gRPC's reconnect backoff, which grows to two minutes. Runs at most twice a second. */
   void reconnect() {
     long now = environment.nanoTime();
     long due = reconnectNanos.get();

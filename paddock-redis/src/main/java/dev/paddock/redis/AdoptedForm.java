@@ -103,7 +103,8 @@ public final class AdoptedForm {
   }
 
   /**
-   * Returns the key of a value's lease record. Deleting it refuses the fills of loads in progress.
+   * Returns the key of a value's lease record. Deleting the record prevents loads in progress from
+   * storing their values.
    *
    * @param key the value's full Redis key
    * @return a key in the same cluster slot
@@ -114,7 +115,8 @@ public final class AdoptedForm {
 
   /**
    * Returns a pattern for the lease records of some values. To clear a cache, delete these records
-   * first and the values afterwards: each earlier load is then refused, or its value is deleted.
+   * first and the values afterwards: a load that began earlier then either cannot store its value,
+   * or has its value deleted.
    *
    * @param keyPattern a Redis glob pattern for the values' keys
    * @return a glob pattern that matches only lease records of adopted values

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Calls the script of the change log. */
+/** Runs {@code change_log.lua}, which records and reads when keys were last invalidated. */
 final class ChangeLogCalls {
 
   static final ScriptText SCRIPT =
@@ -21,7 +21,10 @@ final class ChangeLogCalls {
 
   private static final int DIGITS = 16;
 
-  /** Matches refusals by their text too, because before 7.2 a script's ACL error has no code. */
+  /**
+   * Matches errors that mean the change log is unusable. Before Redis 7.2, an ACL error in a script
+   * has no error code, so its text is matched too.
+   */
   private static final Pattern FORBIDDEN =
       Pattern.compile("NOPERM|WRONGTYPE|can't run this command|ACL failure");
 

@@ -54,8 +54,9 @@ final class ChangeMessages implements Consumer<byte[]> {
   }
 
   /**
-   * Checks that this database has the invalidation timestamp, because all databases of a server
-   * share its channels. If the check fails, the invalidation applies, which at worst reloads.
+   * Verifies a published invalidation by reading its timestamp, because the message may come from
+   * another database on the same server. If the read fails, the invalidation is applied anyway,
+   * which at worst causes reloads.
    */
   private void confirm(String label, long barrier) {
     StoreKey key = BarrierRequest.keyOf(space, label.startsWith("t") ? label.substring(1) : null);

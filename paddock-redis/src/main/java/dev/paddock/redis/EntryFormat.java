@@ -119,7 +119,6 @@ final class EntryFormat {
     return all.toByteArray();
   }
 
-  /** Parses the tags in the header's extension. */
   private static List<String> tags(byte[] bytes, int end) {
     long count =
         end - FIXED_HEADER_BYTES < TAG_COUNT_DIGITS

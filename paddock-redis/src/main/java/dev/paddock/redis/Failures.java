@@ -18,8 +18,9 @@ final class Failures {
               + "|CLUSTERDOWN|CROSSSLOT|MASTERDOWN|NOAUTH|WRONGPASS|BUSY");
 
   /**
-   * Scripts prefix an error with UNDONE if they have written nothing, and otherwise with PARTIAL.
-   * The error code alone does not show this, because ACL permissions differ by command.
+   * When a command in a script fails, the script prefixes the error with UNDONE if it has written
+   * nothing yet, and otherwise with PARTIAL. The error code alone does not show this, because an
+   * ACL may allow one write and reject the next.
    */
   private static final Pattern UNDONE = code("UNDONE");
 

@@ -95,7 +95,7 @@ public final class FencedWrite {
    * @param key the application's key
    * @param timeToLive at least 1 ms; null for no expiry
    * @param token the fencing token; at least 1
-   * @param uniqueId of the lease that has the token
+   * @param uniqueId the {@link Lease#uniqueId()} of the lease that the token belongs to
    * @throws IllegalArgumentException if the time to live or the token is too small
    */
   public static FencedWrite set(

@@ -86,7 +86,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
     return text.getBytes(ISO_8859_1);
   }
 
-  /** Returns a routing key in the slot. It looks like a lease record, so the ACL permits it. */
+  /** Returns a dummy key in the slot, named like a lease record so that the ACL permits it. */
   private byte[] keyIn(int slot) {
     byte[] tag = SlotTags.tag(slot);
     byte[] lease = AdoptedForm.leaseKey(tag);

@@ -42,8 +42,8 @@ final class LeaseQueue implements HintSubscription {
 
   private final ShortLock lock = new ShortLock();
 
-  // Guarded by the lock. Both hold the queue from this process onward: one for the next request,
-  // and one that is appended to it when the delay ends.
+  // Guarded by the lock. Both strings list this process and the waiters behind it. queueToSend goes
+  // out with the next request, and queueAfterDelay is appended to it when the wake-up delay ends.
   private String queueToSend = "";
   private String queueAfterDelay = "";
   private boolean wakeUpPending;
@@ -85,7 +85,8 @@ final class LeaseQueue implements HintSubscription {
         return;
       }
       if (at == 0) {
-        // Processes from an earlier queue that was not sent yet stay in front.
+        // This process is next. Waiters from an earlier notification keep their place ahead of new
+        // ones.
         queueToSend = merge(queueToSend, queue);
         queueAfterDelay = "";
         wakeUpPending = false;

@@ -29,7 +29,10 @@ final class LeaseReplies {
     T decode(List<byte[]> reply) throws MalformedReply;
   }
 
-  /** Decodes a reply and reports its server time to the clock. Only a release has no time. */
+  /**
+   * Decodes a reply and reports its server time to the clock. The reply to a release contains no
+   * time.
+   */
   static <T> T decode(@Nullable List<byte[]> reply, Replies.Clock clock, Decoder<T> decoder)
       throws MalformedReply {
     if (reply == null || reply.isEmpty()) {

@@ -31,7 +31,7 @@ final class NotificationRelay {
   private final RedisTransport transport;
   private final Environment environment;
 
-  /** When the ACL last refused each channel. There is one channel per cache. */
+  /** When the server last rejected a publish, for example by its ACL, for each cache's channel. */
   private final Map<ByteBuffer, Long> refusedAt = new ConcurrentHashMap<>();
 
   NotificationRelay(RedisTransport transport, Environment environment) {

@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link FillStore} that keeps values in Redis, through any {@link RedisTransport}. Each value
- * has one key, and also a lease record around the time of a load or invalidation. Lua scripts
- * change both.
+ * has one key. A second key, the lease record, exists temporarily for a load or an invalidation.
+ * Lua scripts change both.
  *
  * <p><b>Consistency.</b> Each operation is one command, which is atomic on the server that holds
  * the key. The guarantees in {@code docs/internals/protocol.md} do not cover reads from replicas,
@@ -147,7 +147,10 @@ public final class RedisFillStore implements FillStore {
                 transport, environment, clocks, ValueForm.NATIVE, new AtomicBoolean()));
   }
 
-  /** Returns the store of {@linkplain AdoptedForm adopted values}. Closing one closes both. */
+  /**
+   * Returns a view of this store for {@linkplain AdoptedForm adopted values}. The two share a
+   * connection, so closing either closes both.
+   */
   @Override
   public RedisFillStore adopted() {
     return adopted;

@@ -73,7 +73,10 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final long ackMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** The greatest token seen. A promoted replica may lack it, and its clock may be behind. */
+  /**
+   * The greatest fencing token seen. Each acquire asks for a greater one, because a promoted
+   * replica may have an outdated counter and a clock that is behind.
+   */
   private final AtomicLong greatestToken = new AtomicLong();
 
   private volatile boolean hasRequestedLease;
@@ -187,7 +190,10 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return true;
   }
 
-  /** Returns false if the store waits for replicas, because a release must not wait for them. */
+  /**
+   * Returns false if the store waits for replicas. A hand-over combines a release with the next
+   * acquire, so it would make the release wait for them too.
+   */
   @Override
   public boolean handsOver() {
     return requiredAcks == 0;
@@ -364,8 +370,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[][] keys = LeaseKeys.leaseOnly(name);
     Supplier<CompletionStage<Boolean>> command =
         () -> call(script, "RELEASE", name, keys, args, found);
-    // Skip the reconnect check for a tool that only releases. It holds no lease, and its first
-    // connection to a cluster node would look like a reconnect.
+    // Skip the reconnect check if this store has never requested a lease, as in a tool that only
+    // releases. Its first connection to a cluster node would look like a reconnect.
     return hasRequestedLease
         ? LeaseResends.send(transport, keys[0], name, command, Boolean::booleanValue)
         : command.get();

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
-/** The marker operations of a {@link RedisFillStore}, one script call each. */
+/**
+ * Reads and updates the markers that record the invalidation of a tag or a whole cache. Each
+ * operation is one script call.
+ */
 final class RedisMarkerStore implements MarkerStore {
   static final ScriptText KEEP = script("KEEP_MARKER");
   static final ScriptText READ = script("READ_MARKER");
@@ -80,7 +83,8 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   private static TagLog log(Marker marker, long from, String entries) {
-    // An evicted log is too short, or a later append has padded it with zero bytes.
+    // Detect a log that Redis has evicted: it is either too short, or a later append has padded it
+    // with zero bytes.
     boolean complete =
         entries.length() == (marker.logLength() - from) * LOG_ENTRY_LENGTH
             && entries.chars().allMatch(HexFormat::isHexDigit);
@@ -91,7 +95,10 @@ final class RedisMarkerStore implements MarkerStore {
     return new TagLog(marker.version(), marker.logLength(), complete, hashes);
   }
 
-  /** Returns the marker's key plus its slot's hash tag, which goes first if braces interfere. */
+  /**
+   * Returns the key of a marker's log, in the marker's cluster slot. The slot's hash tag is
+   * appended to the marker's key, or prepended if braces in that key would select another slot.
+   */
   private static byte[] logKey(byte[] marker) {
     byte[] inFront = ValueForm.NATIVE.leaseKey(marker);
     String name = new String(inFront, ISO_8859_1);

@@ -12,8 +12,8 @@ public final class RedisReplyException extends RuntimeException {
   private static final String ARGUMENTS = ", with args beginning with";
 
   /**
-   * Creates an exception with the server's message, which contains no password. If the server
-   * quotes the arguments of the command, they are removed.
+   * Creates an exception with the server's message. The arguments that an "unknown command" error
+   * quotes are removed, because they may contain user data or a password.
    *
    * @param message the server's error reply, starting with its error code
    */

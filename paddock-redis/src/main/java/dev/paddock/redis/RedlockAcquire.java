@@ -391,7 +391,7 @@ final class RedlockAcquire {
         .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED));
   }
 
-  /** Builds a refusal with the time until a majority is free, unless the holder extends. */
+  /** Builds a HELD reply with the time until the lock expires on a majority of the servers. */
   private LeaseReply heldReply() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Releases leases in the background on servers that may still hold them. It retries until the
- * server answers or the lease has expired.
+ * server answers or the lease has expired, but tries only once if too many releases are pending.
  */
 final class RedlockCleanup {
   private static final int PENDING_MAX = 256;

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Extends leases on a majority, and then restores them on servers that lack them, so that a renewed
- * lease survives a rolling restart. A restored copy counts toward later extensions once its server
- * votes.
+ * lease survives a rolling restart. A restored lease counts toward the majority of later extensions
+ * once its server may vote again.
  */
 final class RedlockExtensions {
   private final RedlockGroup group;
@@ -36,7 +36,7 @@ final class RedlockExtensions {
     this.group = group;
   }
 
-  /** Sets the holder label, which all leases of one lock share. */
+  /** Sets the holder description for restored leases. All leases of this store share it. */
   void label(String label) {
     holder = label;
   }
@@ -65,8 +65,8 @@ final class RedlockExtensions {
   }
 
   /**
-   * Sets the TTL of a lease whose holder has finished. It may exceed the group's longest lease,
-   * because nobody relies on the lease's validity any more.
+   * Sets the TTL of a lease that was released before its minimum hold ended. The TTL may exceed the
+   * group's maximum lease time, because the holder no longer relies on the lease.
    */
   CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     byte[][] keys = RedlockKeys.of(name);

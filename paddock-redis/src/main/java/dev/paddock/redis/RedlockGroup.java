@@ -217,7 +217,6 @@ final class RedlockGroup {
         RedlockReplies::inspection);
   }
 
-  /** Applies a timeout to one request to one server. */
   <T> CompletionStage<T> withTimeout(long nanos, RedlockServer server, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Serial serial = new Serial(RedlockGroup::taskFailed);

@@ -68,7 +68,7 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
-  /** The default for the longest lease, which is one minute. */
+  /** The default maximum lease time, which is one minute. */
   public static final Duration LEASE_TIME_MAX_DEFAULT = Duration.ofMinutes(1);
 
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
@@ -301,7 +301,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     return Duration.ofMillis(group.leaseMillisMax());
   }
 
-  /** Allows two command timeouts: one for the votes, and one to commit or to settle a split. */
+  /**
+   * Allows two command timeouts plus a margin: one for the votes, and one to commit the token or
+   * resolve a split vote.
+   */
   @Override
   public Duration patience(Duration commandTimeout) {
     return commandTimeout.multipliedBy(2).plus(TIMEOUT_MARGIN);
@@ -316,7 +319,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : RedlockAcquire.start(group, monitor, cleanup, request);
   }
 
-  /** Rejects a lease that could outlast the time for which a restarted server does not vote. */
+  /**
+   * Rejects a lease above the group's maximum. A restarted server abstains only for that long, so
+   * it could otherwise vote while a lease that it forgot is still valid.
+   */
   private void checkLength(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.leaseMillisMax()) {
       throw new IllegalArgumentException(
@@ -449,7 +455,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Map<String, Integer> owners = new HashMap<>();
       int heard = 0;
       for (LeaseInspection.Node node : all) {
-        // A server that has lost its data does not know what it granted.
+        // Do not count servers with an error. One that lost its data may have forgotten a lease.
         heard += node.error() == null ? 1 : 0;
         if (node.owner() != null) {
           owners.merge(node.owner(), 1, Integer::sum);

@@ -47,7 +47,8 @@ final class RedlockMonitor {
   private static final long RETRY_MILLIS = 1_000;
   private static final long EARLY_CHECK_INTERVAL_MILLIS = 100;
 
-  // Uptime is reported in whole seconds, so the remaining wait may not change for a second.
+  // The minimum delay between checks of a restarted server. Its uptime is in whole seconds, so it
+  // may report the same short wait for a whole second.
   private static final long MIN_WAIT_MILLIS = 250;
 
   private final RedlockGroup group;

@@ -16,9 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the release notifications of all servers into one per release. It fires when a majority
- * has sent one. Servers with no registered waiter send none, so it also fires shortly after the
- * first. A random delay keeps the waiting processes from asking together and splitting the vote.
+ * Merges the release notifications of all servers into one callback per release. The callback runs
+ * once a majority has sent a notification. A server that knows of no waiter sends none, so without
+ * a majority it runs 10 to 30 ms after the first one. The delays are random, so that waiting
+ * processes do not ask together and split the vote.
  */
 final class RedlockNotifications implements HintSubscription {
   private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -30,7 +31,8 @@ final class RedlockNotifications implements HintSubscription {
   private final List<HintSubscription> subscriptions = new ArrayList<>();
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
-  // Used only in serialized tasks: the notifications from each server, and the number forwarded.
+  // How many notifications each server has sent, and how many releases were reported to the waiter.
+  // Only serialized tasks access these fields.
   private final long[] counts;
   private long forwarded;
   private Environment.@Nullable Timer timer;

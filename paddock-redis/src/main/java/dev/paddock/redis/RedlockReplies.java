@@ -68,7 +68,7 @@ final class RedlockReplies {
         LeaseReplies.status(reply.subList(6, 7), VotingStatus.class));
   }
 
-  /** The facts that decide whether a server's votes count. Unreported ones are empty. */
+  /** The state that decides whether a server's votes count. Unreported strings are empty. */
   record Status(VotingStatus votingStatus, String runId, String mode, String evictionPolicy) {}
 
   static Status status(List<byte[]> reply) throws MalformedReply {
@@ -82,7 +82,6 @@ final class RedlockReplies {
 
   record Counter(String bucket, long token) {}
 
-  /** The token counters of one server. */
   record Counters(VotingStatus votingStatus, long nowMillis, String runId, List<Counter> all) {}
 
   static Counters counters(List<byte[]> reply) throws MalformedReply {
@@ -127,7 +126,6 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  /** The progress of a server's readmission. */
   record Readmit(ReadmitStatus status, String runId, long waitMillis) {}
 
   static Readmit readmit(List<byte[]> reply) throws MalformedReply {

@@ -24,7 +24,7 @@ final class RedlockServer {
   private volatile @Nullable String fault;
   private volatile boolean foreign;
 
-  /** The state that exists once the server has reported its time. */
+  /** The helpers that can be created only after the server has reported its time. */
   private record Contact(ServerClocks clocks, ScriptCaller scripts) {}
 
   RedlockServer(int index, RedlockNode node, Environment environment) {
@@ -101,7 +101,7 @@ final class RedlockServer {
         });
   }
 
-  /** Returns the estimated time on the server's clock. */
+  /** Returns the server's estimated time, or the local time if it has not been reached yet. */
   long nowMillis(byte[] key) {
     Contact known = contact.get();
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);

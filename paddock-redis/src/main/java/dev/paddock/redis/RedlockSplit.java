@@ -18,11 +18,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends an attempt in which a majority of the servers voted, but not for any one owner.
+ * Resolves a split vote: a majority of the servers voted, but no owner won a majority.
  *
- * <p>A refusal makes a scheduled job skip its run, so the attempt is refused only if it finds a
- * holder. Otherwise the reply is HELD with {@code contested} set. Marking granted leases would
- * distinguish holders from contenders, but would cost every acquire another round trip.
+ * <p>A plain HELD reply makes a scheduled job skip its run, so it is given only if another owner
+ * appears to hold the lock. Otherwise the reply also has {@code contested} set, and the engine
+ * retries. Marking granted leases on the servers would distinguish holders from contenders, but
+ * would cost every acquire another round trip.
  */
 final class RedlockSplit {
   /*
@@ -32,8 +33,8 @@ final class RedlockSplit {
    * But another owner may really hold the lock, through servers that did not vote this time. Such
    * an owner keeps its votes. So this attempt releases its own votes first, and is refused if that
    * owner is still there. A slow contender can be mistaken for a holder, but the last contender to
-   * release finds no others, and retries. An obtainable lock is never refused, because the voting
-   * servers that such an owner leaves free are not a majority.
+   * release finds no others, and retries. A refused attempt could not have won anyway: without that
+   * owner's servers, too few voting servers remain for a majority.
    *
    * The engine retries under a new owner ID. With the same ID, a delayed release from this attempt
    * could delete a vote of the next one.
@@ -83,7 +84,10 @@ final class RedlockSplit {
         .thenCompose(held -> held ? done(true) : pauseUntil(retryNanos));
   }
 
-  /** Returns the retry delay, which gives each earlier contender time for releases and a vote. */
+  /**
+   * Returns the retry delay. Contenders retry in order of owner ID, and each one ahead of this
+   * attempt gets two round trips: to release its votes and to ask again.
+   */
   private long pauseNanos(long roundTripNanos) {
     long ahead =
         votesByOwner.keySet().stream()

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the servers of a Redlock at startup. If a majority has answered, it waits for the others
- * only until one command timeout has passed.
+ * Checks the servers of a Redlock at startup. Once a majority has answered, it waits for the others
+ * only until one command timeout has passed, unless {@code waitForAll} is set.
  */
 final class RedlockStartup implements Round.Listener<Status> {
   private final RedlockGroup group;

@@ -50,13 +50,11 @@ final class Replies {
     T decode(byte[] status, Replies rest) throws MalformedReply;
   }
 
-  /** Receives the server time of each reply. */
   @FunctionalInterface
   interface Clock {
     void recordMillis(long millis);
   }
 
-  /** Thrown if a script's reply is malformed. */
   static final class MalformedReply extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -212,7 +210,8 @@ final class Replies {
         throw new MalformedReply(otherwise);
       }
     }
-    // Without a trailing space this passes the end, so a missing field differs from an empty one.
+    // After the last field, the position is beyond the array's length. That distinguishes a missing
+    // next field from an empty one.
     position = end + 1;
     if (from > bytes.length) {
       throw new MalformedReply(otherwise);

@@ -11,7 +11,10 @@ import java.util.Arrays;
 
 /** Encodes the arguments of Lua scripts. */
 final class ScriptArguments {
-  /** Over 30,000 years, yet timestamps stay below 2<sup>53</sup>, where Lua loses precision. */
+  /**
+   * The longest supported duration, over 30,000 years. It keeps timestamps below 2<sup>53</sup>,
+   * above which Lua loses precision.
+   */
   static final long MILLIS_MAX = 1_000_000_000_000_000L;
 
   private ScriptArguments() {}

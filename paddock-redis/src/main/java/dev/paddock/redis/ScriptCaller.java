@@ -25,7 +25,10 @@ final class ScriptCaller {
     this.relay = new NotificationRelay(transport, environment);
   }
 
-  /** Publishes the channel and message that a cache script appended to its reply, if any. */
+  /**
+   * Publishes the notification that a script appended to its reply because it could not publish it
+   * itself, if any. Returns the rest of the reply.
+   */
   @Nullable List<byte[]> withoutNotification(@Nullable List<byte[]> reply) {
     if (reply == null || reply.size() != 3) {
       return reply;

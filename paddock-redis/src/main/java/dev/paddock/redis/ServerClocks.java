@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Estimates each server's time from its replies and this process's monotonic clock.
  *
- * <p>The estimate is accurate to about one round trip. It lets a hit be a plain GET, but only the
- * server's own clock decides who loads.
+ * <p>The estimate is accurate to about one round trip. It lets the client check a value's freshness
+ * after a plain GET. Scripts use the server's own clock to decide who loads.
  */
 final class ServerClocks {
   /*
@@ -50,7 +50,7 @@ final class ServerClocks {
   private volatile boolean closed;
   private volatile Environment.@Nullable Timer timer;
 
-  /** Starts with a first reply, so that there always is an estimate. */
+  /** Creates the estimator with an initial sample, so that an estimate is always available. */
   ServerClocks(
       RedisTransport transport, Environment environment, byte[] key, Sample first, Object server) {
     this.transport = transport;
@@ -82,7 +82,6 @@ final class ServerClocks {
     return server;
   }
 
-  /** Records the server time from a reply. */
   void recordMillis(Object server, byte[] key, long sentNanos, long millis) {
     long now = environment.nanoTime();
     addSample(server, key, Sample.of(sentNanos, now, millis * 1000, 1000));

@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Derives a server's generation from its run id, which a restart changes, and its replication id,
- * which a promotion changes. If scripts may not call INFO, it falls back to an identifier of the
- * server process.
+ * Reads a server's generation, a number that changes with a restart or failover. It is a hash of
+ * the run ID and the replication ID. If scripts may not call INFO, it falls back to an identifier
+ * of the server process.
  */
 final class ServerGenerations {
   private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
@@ -77,7 +77,10 @@ final class ServerGenerations {
         : info(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
   }
 
-  /** Checks for a real node. A transport that does not know the layout returns itself instead. */
+  /**
+   * Returns whether the transport knows which node has the key. If it does not, {@code nodeOf}
+   * returns the transport itself.
+   */
   private boolean knowsNodeOf(byte[] key) {
     return !(transport.nodeOf(key) instanceof RedisTransport);
   }
@@ -98,7 +101,10 @@ final class ServerGenerations {
     return FIRST_SLOT.matcher(nodes).results().map(slot -> Integer.valueOf(slot.group(1))).toList();
   }
 
-  /** Combines the shards' generations. Routing keys look like lease records, to pass the ACL. */
+  /**
+   * Combines the generations of the shards that own these slots. Each request is routed by a dummy
+   * key that is named like a lease record, so that the ACL permits it.
+   */
   private CompletionStage<Generation> ofShards(byte[] valueKey, List<Integer> slots) {
     Set<Long> ids = ConcurrentHashMap.newKeySet();
     List<CompletableFuture<?>> replies = new ArrayList<>();

@@ -62,7 +62,6 @@ final class SlotTags {
     return crc16(bytes, 0, bytes.length);
   }
 
-  /** Returns the cluster slot of a key. */
   static int slot(byte[] key) {
     int open = indexOf(key, '{', 0);
     if (open >= 0) {

@@ -44,11 +44,14 @@ public final class StoredForm {
 
   /** What a key is for. */
   public enum Role {
-    /** The lease record of a value, around loads and invalidations. Its name is the value's key. */
+    /**
+     * The temporary lease record that coordinates the loads and invalidations of a value. {@link
+     * StoredKey#name()} is the value's key.
+     */
     FILL_LEASE(true),
     /** A distributed lock on one primary. */
     LEASE(true),
-    /** The last fencing token that was issued for a bucket of such locks. */
+    /** The last fencing token that was issued for a hash bucket of {@link #LEASE} locks. */
     LEASE_COUNTER(false),
     /** The last token that an application's key has accepted. */
     FENCE(false),
@@ -56,11 +59,11 @@ public final class StoredForm {
     BARRIER(true),
     /** A distributed lock on one of the servers of a Redlock. */
     REDLOCK_LEASE(true),
-    /** The counters of a server of a Redlock. */
+    /** The fencing token counters on one Redlock server. */
     REDLOCK_COUNTERS(false),
     /** The record that decides whether a server of a Redlock may vote. */
     REDLOCK_EPOCH(false),
-    /** Any other key, including that of a cached value. */
+    /** Any other key, such as a cached value or the lease record of an adopted value. */
     OTHER(false);
 
     private final boolean persistent;
@@ -248,7 +251,7 @@ public final class StoredForm {
   }
 
   /**
-   * Lists the scripts that the stores send.
+   * Lists the scripts for cached values, tag markers, load permits and locks.
    *
    * @return a map from each script's name to the SHA-1 under which a server caches it
    */

@@ -93,7 +93,8 @@ enum ValueForm {
 
     @Override
     byte[] identity(StoredEntry entry) {
-      // Only an entry from RawValues.withTimeLeft has a TTL here. Others are identified by hash.
+      // An entry from RawValues.withTimeLeft carries a TTL, and is identified by its expiry. Any
+      // other entry is identified by the hash of its bytes.
       long longest = RawValues.ttlMillis(entry.payload());
       return (longest > 0
               ? String.format(Locale.ROOT, "<%016d%d", entry.softExpiryMillis(), longest)

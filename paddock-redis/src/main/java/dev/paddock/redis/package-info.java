@@ -29,10 +29,10 @@ import org.jspecify.annotations.NullMarked;
  *
  * Redlock spreads names over 1024 counters. With a single counter, concurrent acquires of different
  * names would get different votes, and nearly always need COMMIT. The counters share one hash, so
- * that readmission can raise them all with one key. INFO stays inside the scripts, or a command
- * that is resent after a restart could get a vote.
+ * that readmission can raise them all with one key. The scripts call INFO themselves to detect a
+ * restart. If only the client checked, a command resent after a restart could get a vote.
  *
  * Only a majority may say that a lease is held, because callers then skip their work. After a
  * failed attempt, servers that refused get no release, which would double the cost of each poll.
- * Silent ones do, since they may vote late.
+ * Servers that did not answer get one, since they may vote late.
  */

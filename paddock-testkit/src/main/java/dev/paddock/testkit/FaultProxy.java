@@ -55,7 +55,6 @@ public final class FaultProxy implements AutoCloseable {
   private volatile boolean refusing;
   private volatile boolean closed;
 
-  /** The faults to inject in one direction. */
   private static final class Direction {
     volatile long delayNanos;
     volatile boolean blackHole;
@@ -155,7 +154,10 @@ public final class FaultProxy implements AutoCloseable {
     openLinks().forEach(link -> link.end(false));
   }
 
-  /** Returns a copy, so that a client that reconnects immediately is not disconnected again. */
+  /**
+   * Copies the open connections, so that a loop that closes them does not also close a client's
+   * immediate reconnect.
+   */
   private List<Link> openLinks() {
     return List.copyOf(links);
   }

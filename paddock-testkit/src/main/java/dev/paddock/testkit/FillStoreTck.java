@@ -1326,7 +1326,8 @@ public abstract class FillStoreTck {
       return Arrays.copyOf(valid, random.nextInt(valid.length));
     }
     if (kind == 1) {
-      // Vary the header length: a later version may write more, and it may exceed the value.
+      // Change the header's length field, to values that are too short, valid, or beyond the end of
+      // the value.
       byte[] length = digits(95 + random.nextInt(20), 4);
       System.arraycopy(length, 0, mutated, 5, length.length);
       return mutated;
@@ -1668,7 +1669,7 @@ public abstract class FillStoreTck {
     await(store.put(KEY_IN_SPACE, fresh(), LONG, LONG));
     await(store.expire(KEY_IN_SPACE, 0));
     await(store.invalidate(KEY_IN_SPACE, 0));
-    // This key has no key space, so the watcher must not hear about it.
+    // This StoreKey was built without a cache prefix, so its invalidation is not published.
     await(store.invalidate(key, 0));
     long raised = raise(0);
     harness.awaitUntil("the last message", () -> received.contains("tred " + raised));

@@ -15,11 +15,10 @@ import java.util.function.Predicate;
 
 /** The pub/sub channels of one {@link InMemoryRedis}, and their subscribers. Thread-safe. */
 final class InMemoryChannels {
-  /** One subscription to one channel. */
   interface Subscriber {
     StoreKey channel();
 
-    /** Returns whether it uses plain pub/sub even if the server's channels are sharded. */
+    /** Returns whether this subscriber uses unsharded pub/sub, even on a sharded server. */
     boolean isPlain();
 
     /** Returns whether the subscription or its connection has been closed. */
@@ -56,7 +55,7 @@ final class InMemoryChannels {
     this.sharded = sharded;
   }
 
-  /** Returns false if channels are denied, or if the subscriber has been closed meanwhile. */
+  /** Adds a subscriber, or returns false if channels are denied or the subscriber is closed. */
   boolean add(Subscriber subscriber) {
     lock.lock();
     try {
@@ -70,7 +69,7 @@ final class InMemoryChannels {
     }
   }
 
-  /** Returns whether the subscriber was registered. */
+  /** Removes a subscriber, and returns whether it was registered. */
   boolean remove(Subscriber subscriber) {
     lock.lock();
     try {

@@ -430,7 +430,10 @@ public abstract class LeaseStoreTck {
     }
   }
 
-  /** Tests that the holder ends the hold when the store's expiry is late, as after a failover. */
+  /**
+   * Tests that the holder itself releases the lock when {@code holdAtLeast} ends, in case the store
+   * expires it late, as after a failover.
+   */
   @Test
   final void minimumHold_overByItsHoldersClock_endsAndWakesTheWaiter() {
     Duration hold = Duration.ofMillis(longMillis);
@@ -450,7 +453,8 @@ public abstract class LeaseStoreTck {
   final void minimumHold_ofAProcessThatHasExited_endsAndNotEarly() {
     Duration hold = harness.shortLease().multipliedBy(3);
     if (!(store instanceof LeaseExpiry)) {
-      // Such a store cannot shorten a lease.
+      // Without LeaseExpiry, the store cannot shorten a lease, so request one that ends with the
+      // hold.
       longMillis = hold.toMillis();
     }
     Client holder = new Client();

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waiting in real time, with a timeout that is generous enough for a slow machine. */
+/** Waits in real time, with a timeout that is generous enough for a slow machine. */
 final class RealTime {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 5;

@@ -144,7 +144,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     }
   }
 
-  /** Uses ADDSLOTS, because Redis 6.2 does not have ADDSLOTSRANGE. */
+  /** Assigns a range of slots with ADDSLOTS, because Redis 6.2 does not have ADDSLOTSRANGE. */
   private static void addSlots(RedisServerProcess node, int from, int to) {
     List<Object> words = new ArrayList<>(List.of("CLUSTER", "ADDSLOTS"));
     for (int slot = from; slot < to; slot++) {

@@ -105,7 +105,6 @@ final class RedisKeyspace {
     }
   }
 
-  /** A message for the subscribers of a channel. */
   static final class Message {
     private final StoreKey channel;
     private final byte[] text;
@@ -143,12 +142,9 @@ final class RedisKeyspace {
     DENY_OOM
   }
 
-  /**
-   * A supported command. As in Redis, its arity includes the name, and is negative for a minimum.
-   */
+  /** A supported command. Its arity counts the name too, and -N means at least N words. */
   record Command(int arity, Access access, boolean multiKey, Handler handler) {}
 
-  /** A value and its expiry time. */
   private static final class Entry {
     Object value;
     long expiresAtMillis = NO_EXPIRY;
@@ -215,7 +211,7 @@ final class RedisKeyspace {
     return Map.copyOf(all);
   }
 
-  /** Returns the command with this name in any case, or null if it is not supported. */
+  /** Looks up a command, ignoring case. Returns null if it is not supported. */
   private static @Nullable Command command(String name) {
     Command command = COMMANDS.get(name);
     return command == null ? COMMANDS.get(name.toUpperCase(Locale.ROOT)) : command;

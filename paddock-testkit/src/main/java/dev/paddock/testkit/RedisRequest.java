@@ -43,7 +43,6 @@ public record RedisRequest(
     return script != null && script.contains(text);
   }
 
-  /** Returns a copy of this request with the given script source. */
   RedisRequest withScript(@Nullable String text) {
     return new RedisRequest(number, client, name, text, keys, args);
   }

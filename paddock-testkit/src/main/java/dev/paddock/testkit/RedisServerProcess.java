@@ -441,7 +441,8 @@ public final class RedisServerProcess implements AutoCloseable {
       return probe.text("PING").equals("PONG")
           && probe.text("INFO", "server").contains("process_id:" + pid + "\r\n");
     } catch (RedisReplyException e) {
-      // With a password, we cannot check the pid. Other errors mean that it is still loading.
+      // NOAUTH counts as ready, although the pid cannot be checked. Other errors, such as LOADING,
+      // do not.
       return String.valueOf(e.getMessage()).startsWith("NOAUTH");
     } catch (RuntimeException e) {
       // The server is not listening yet.

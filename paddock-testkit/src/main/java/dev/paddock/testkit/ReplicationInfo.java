@@ -34,7 +34,6 @@ record ReplicationInfo(boolean primary, boolean inSync, long offset, long replic
         .orElse("");
   }
 
-  /** Calls {@link Servers#await} with a timeout of one minute. */
   static void awaitUntil(String what, BooleanSupplier condition) {
     Servers.await(TIMEOUT, what, condition);
   }

@@ -24,7 +24,7 @@ import org.luaj.vm2.Prototype;
 final class ScriptCache {
   private static final int MAX_COMPILED = 1000;
 
-  /** Shared by all servers, so that each script is compiled only once. */
+  /** The compiled scripts, which all servers share to avoid recompiling them. */
   private static final Map<ScriptBytes, Script> COMPILED = new ConcurrentHashMap<>();
 
   private final Map<String, Script> scripts = new LinkedHashMap<>();
@@ -105,7 +105,6 @@ final class ScriptCache {
     return compiled == null ? script.clone() : compiled.bytes;
   }
 
-  /** A compiled script, with its source and SHA-1. */
   static final class Script {
     private final byte[] bytes;
     private final String sha1;

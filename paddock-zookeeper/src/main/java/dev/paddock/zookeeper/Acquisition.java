@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /** The local state of one of this store's leases, from its request to its release. */
 final class Acquisition {
   /*
-   * A lease is requested, then possibly held, then ending. Ending is final: no later reply can hold
-   * or extend the lease again.
+   * A lease goes from requested to held to ending, and may skip held. Once it is ending, no late
+   * reply can mark it as held or extend it.
    *
    * Nodes have no TTL, so a local timer deletes the node. The timer starts when the reply arrives,
    * while the holder counts from before the request, so the node outlasts the lease's validity.

@@ -55,7 +55,7 @@ final class DetachableZooKeeper extends ZooKeeper {
     }
   }
 
-  /** Waits up to the given time for each of the two threads, and returns whether both ended. */
+  /** Waits up to {@code millis} each for the send and event threads. Returns true if both end. */
   boolean awaitEnd(int millis) throws InterruptedException {
     return testableWaitForShutdown(millis);
   }
@@ -66,7 +66,10 @@ final class DetachableZooKeeper extends ZooKeeper {
     private final Set<DetachableZooKeeper> clients = new HashSet<>();
     private boolean ended;
 
-    /** Returns false if the application replaced this factory with its own. */
+    /**
+     * Returns whether Curator got a client from this factory, which it does not if the application
+     * configured its own. Always false after {@link #end}.
+     */
     boolean isInUse() {
       lock.lock();
       try {

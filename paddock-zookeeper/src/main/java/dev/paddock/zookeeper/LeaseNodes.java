@@ -53,7 +53,7 @@ final class LeaseNodes {
                 .forPath(parent + "/" + percentEncode(name), data)
                 .get()
                 .toRequestRecord();
-    // The client may compress data, but every process must be able to read the owner.
+    // Undo any compression by Curator, because every process must be able to read the owner.
     request.setData(data);
     return request;
   }

@@ -13,7 +13,8 @@ import org.apache.zookeeper.ZooKeeper;
 
 /**
  * Deletes a node that a closed store left in the application's session, retrying through outages.
- * The store's timers are gone, so this uses the JVM's.
+ * It uses {@link CompletableFuture#delayedExecutor}, because the store's timers have been shut
+ * down.
  */
 final class OrphanedNode {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);

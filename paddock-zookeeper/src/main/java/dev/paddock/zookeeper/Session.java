@@ -35,9 +35,7 @@ final class Session {
   private final ReentrantLock lock = new ReentrantLock();
   private final SessionLife life;
 
-  /**
-   * Wraps a connected client, from which the leader heard at or after {@code leaderContactNanos}.
-   */
+  /** Wraps a connected client. The leader heard from it at {@code leaderContactNanos} or later. */
   Session(
       ZooKeeper handle, Environment environment, Duration commandTimeout, long leaderContactNanos) {
     this.handle = handle;
@@ -144,7 +142,6 @@ final class Session {
     }
   }
 
-  /** Creates an ephemeral node. */
   CompletableFuture<WriteResult<Stat>> create(CreateRequest request) {
     long sentNanos = environment.nanoTime();
     return this.<Stat>send(
@@ -174,7 +171,10 @@ final class Session {
                 null));
   }
 
-  /** Reads a node after a no-op write, which proves the data current and the session alive. */
+  /**
+   * Reads a node after a no-op write. The write needs a quorum, so it proves that the data is
+   * current and that the session is alive.
+   */
   CompletableFuture<WriteResult<Node>> confirm(String operation, String path) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<List<?>> checked =

@@ -29,7 +29,7 @@ final class SessionLife {
   private final ArrayDeque<Long> requestTimes = new ArrayDeque<>();
   private long leaderContactNanos;
 
-  /** Tracks a session from which the leader heard at or after {@code leaderContactNanos}. */
+  /** Tracks a session that last contacted the leader at {@code leaderContactNanos} or later. */
   SessionLife(long timeoutNanos, long leaderContactNanos) {
     this.timeoutNanos = timeoutNanos;
     this.leaderContactNanos = leaderContactNanos;

@@ -30,7 +30,7 @@ final class Sessions {
   /** A time before the current session began, or null if no such time is known. */
   private @Nullable Long earliestStartNanos;
 
-  /** Tracks a client. It is {@code fresh} if it was started after {@code startNanos}. */
+  /** Tracks a client. {@code fresh} means that the client was started after {@code startNanos}. */
   Sessions(
       CuratorFramework client,
       Environment environment,
@@ -45,7 +45,6 @@ final class Sessions {
     this.earliestStartNanos = fresh ? startNanos : null;
   }
 
-  /** Starts the heartbeat. */
   void start() {
     sendHeartbeat();
   }

@@ -82,7 +82,12 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     this.leaseTimeMax = leaseTimeMax;
   }
 
-  /** Creates a store on a connected client. Our own client was started after {@code startNanos}. */
+  /**
+   * Creates a store on a connected client.
+   *
+   * @param ownFactory null if the client belongs to the application
+   * @param startNanos a time before the client was started; ignored for the application's client
+   */
   static ZooKeeperLeaseStore open(
       CuratorFramework client,
       DetachableZooKeeper.@Nullable Factory ownFactory,
@@ -131,7 +136,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return LEASE_TIME_MIN;
   }
 
-  /** Returns half the session timeout, which a write in a healthy session can guarantee. */
+  /**
+   * Returns half the session timeout, because a successful write proves that a healthy session
+   * lasts at least that long.
+   */
   @Override
   public Duration leaseTimeMax() {
     return leaseTimeMax;
@@ -142,7 +150,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return commandTimeout.multipliedBy(MAX_ROUND_TRIPS);
   }
 
-  /** Returns the lease time, capped at the session's known life, less 1% and 2 ms for drift. */
+  /**
+   * Returns the lease time, capped at the session's earliest possible expiry, less 1% and 2 ms for
+   * clock drift.
+   */
   static long validMillis(long leaseMillis, long sentNanos, long aliveUntilNanos) {
     long millis = Math.min(leaseMillis, TimeUnit.NANOSECONDS.toMillis(aliveUntilNanos - sentNanos));
     return millis - (millis + 99) / 100 - 2;
@@ -361,7 +372,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private void lose(Acquisition own) {
     own.end();
     own.notifyWatchers(Signal.LOST);
-    // The session, and so the node, may have survived.
+    // Release the node anyway, in case its session has survived.
     retryRelease(own);
   }
 
@@ -396,7 +407,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         acquisitions.remove(own.owner(), own);
         mine.complete(false);
       } else if (sessions.current() == null) {
-        // Fail now, because the client would queue the request. The engine times the retries.
+        // Fail now, because a disconnected client would queue the request. The release is retried
+        // later.
         mine.completeExceptionally(Failures.notConnected("RELEASE", own.name()));
       } else {
         CompletionStage<Boolean> freeing = deleteIfOwned(own.session(), own.name(), own.owner());
@@ -474,7 +486,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           },
           RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
-      // Shutting down: close() takes over.
+      // The environment is shutting down, and close() cleans up the remaining leases.
       own.retryScheduled().set(false);
     }
   }
@@ -568,7 +580,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         subscriptions.forEach(ReleaseSubscription::start);
       }
       default -> {
-        // Read-only servers grant nothing.
+        // Ignore READ_ONLY, because such a connection cannot acquire or extend a lease.
       }
     }
   }
@@ -605,7 +617,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                             LeaseInspection.Verdict.HELD,
                             LeaseNodes.parseOwner(found.value().text()),
                             found.value().stat().getCzxid(),
-                            // An upper bound: only the holder knows the last extension.
+                            // Report the original lease time, because only the holder knows how
+                            // much is left.
                             LeaseNodes.parseLeaseMillis(found.value().text()),
                             LeaseNodes.parseHolder(found.value().text()))));
   }
@@ -644,7 +657,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     acquisitions.clear();
     if (ownFactory != null && holding && !ownFactory.isInUse()) {
-      // A handle from the application's factory cannot disconnect without ending its session.
+      // Delay the close until the held leases have expired. A client from the application's
+      // ZookeeperFactory cannot disconnect without ending its session, which would release them.
       CompletableFuture.delayedExecutor(leaseTimeMax.toNanos(), TimeUnit.NANOSECONDS)
           .execute(client::close);
     } else if (ownFactory != null) {

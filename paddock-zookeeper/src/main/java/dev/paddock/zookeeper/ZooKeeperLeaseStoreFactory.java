@@ -111,7 +111,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
 
   private static void createParents(CuratorFramework client, String parent) throws Exception {
     try {
-      // Creating needs permission on the parent, even if the node exists.
+      // Check first, because create needs permission on the parent even if the node already exists.
       if (client.checkExists().forPath(parent) == null) {
         client.create().creatingParentsIfNeeded().forPath(parent, new byte[0]);
       }

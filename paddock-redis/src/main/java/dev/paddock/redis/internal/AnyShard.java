@@ -45,7 +45,8 @@ public final class AnyShard {
   }
 
   /**
-   * Returns the first reply, even an error reply. If no shard replies, returns the last failure.
+   * Returns the first reply, or fails with the first error reply that is unrelated to cluster
+   * routing. If every shard fails for another reason, it reports the last failure.
    */
   public <T> CompletionStage<T> ask(Function<byte[], CompletionStage<T>> command) {
     Request<T> request = new Request<>(command);

@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
  * @param port the target's port, or 0 if the reply names none
  */
 public record ClusterReply(Kind kind, String host, int port) {
-  /** The kinds of errors that routing distinguishes. */
   public enum Kind {
     /** Another node has the slot. */
     MOVED,

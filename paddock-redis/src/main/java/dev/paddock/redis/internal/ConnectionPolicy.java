@@ -26,14 +26,14 @@ public final class ConnectionPolicy {
   }
 
   /**
-   * Whether a new connection may cure an error reply: the endpoint of a demoted primary soon leads
-   * to the new one, and connecting fetches fresh credentials.
+   * Returns whether reconnecting may fix this error. The endpoint of a demoted primary soon points
+   * to the new primary, and a new connection fetches fresh credentials.
    */
   public static boolean callsForReconnect(String error) {
     return error.contains("READONLY") || error.startsWith("MASTERDOWN") || isUnauthenticated(error);
   }
 
-  /** Whether an error reply means that the connection's credentials have expired. */
+  /** Returns whether an error reply means that the credentials are missing, wrong or expired. */
   public static boolean isUnauthenticated(String error) {
     return error.startsWith("NOAUTH") || error.startsWith("WRONGPASS");
   }
@@ -43,7 +43,10 @@ public final class ConnectionPolicy {
     return Math.max(MIN_SILENCE_NANOS, SILENT_TIMEOUTS * commandNanos);
   }
 
-  /** Returns whether to reconnect now. This is rate-limited, as it may reach the same server. */
+  /**
+   * Returns true at most once every two seconds, because a new connection may reach the same server
+   * and fail in the same way.
+   */
   public boolean tryReconnect() {
     long before = reconnectedAt.get();
     long now = environment.nanoTime();

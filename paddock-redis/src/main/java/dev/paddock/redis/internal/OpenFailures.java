@@ -72,9 +72,7 @@ public final class OpenFailures {
     return new StoreException("can't open " + server + ": " + NO_PRIMARY, null, false);
   }
 
-  /**
-   * Reports that all Sentinels failed. An error reply is the most useful cause, if there is one.
-   */
+  /** Creates the exception for when all Sentinels fail, preferring an error reply as its cause. */
   RuntimeException noSentinel(List<Throwable> failures) {
     Throwable cause =
         failures.stream()

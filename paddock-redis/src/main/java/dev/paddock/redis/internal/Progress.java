@@ -20,7 +20,7 @@ public final class Progress {
   private static final long BYTES_PER_TIMEOUT = 128L << 20;
   private static final int MAX_EXTRA_TIMEOUTS = 3;
 
-  /** The size of an MGET's values is unknown until the whole reply is built. */
+  /** The assumed size of each MGET value, since the real size is not known in advance. */
   private static final long ASSUMED_VALUE_BYTES = 1L << 20;
 
   private final Environment environment;
@@ -38,12 +38,11 @@ public final class Progress {
     this.lastProgressNanos = environment.nanoTime();
   }
 
-  /** Records that bytes have arrived. */
   public void advanced() {
     lastProgressNanos = environment.nanoTime();
   }
 
-  /** Records a reply, whose size predicts that of the pending ones. */
+  /** Records the size of a reply, as an estimate for the replies that are still pending. */
   public void received(@Nullable Object reply) {
     if (reply instanceof byte[] value) {
       lastValueBytes = value.length;
@@ -56,7 +55,7 @@ public final class Progress {
     if (bytes < BYTES_PER_TIMEOUT) {
       return;
     }
-    // The server may have been idle until now.
+    // Restart the silence timer, so that idle time before this MGET does not count.
     if (bulkBytes.getAndAdd(bytes) == 0) {
       advanced();
     }

@@ -163,7 +163,6 @@ public record RedisAddress(
     }
   }
 
-  /** Reads the {@code verifyPeer} parameter. */
   public Verification verification() {
     return switch (parameters.getOrDefault("verifypeer", "full").toLowerCase(Locale.ROOT)) {
       case "full", "true" -> Verification.FULL;

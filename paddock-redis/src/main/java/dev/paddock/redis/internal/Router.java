@@ -43,7 +43,10 @@ import org.jspecify.annotations.Nullable;
  * @param <N> the client's handle of a server
  */
 public final class Router<N> {
-  /** The share of the command timeout for retries. The rest lets the caller see the real error. */
+  /**
+   * The fraction of the command timeout that retries may use. Stopping early lets the caller see
+   * the real error instead of a timeout.
+   */
   private static final double RETRY_SHARE = 0.9;
 
   private static final int MAX_HOPS = 5;
@@ -65,7 +68,6 @@ public final class Router<N> {
       return from;
     }
 
-    /** Requests a topology refresh. */
     void refresh();
 
     default boolean isCluster() {
@@ -84,8 +86,9 @@ public final class Router<N> {
     /** Preceded by ASKING. */
     ASKING,
     /**
-     * Preceded by ASKING, with the second of two keys as the last argument. The old primary has
-     * said that it has neither key, but the new one refuses two keys unless both exist.
+     * Preceded by ASKING, and with the script's second key passed as its last argument instead.
+     * During a slot migration, the new primary rejects a two-key command unless both keys exist.
+     * This is safe because the old primary's ASK means that it has neither key.
      */
     ASKING_ONE_KEY
   }
@@ -114,8 +117,8 @@ public final class Router<N> {
   }
 
   /**
-   * Sends a command that names no key to the primary of a key. A former primary would answer it
-   * too, so on a cluster a read of the key goes first, to find out whether the slot has moved.
+   * Sends a keyless command, such as TIME, to the primary that owns {@code key}. Keyless commands
+   * are never redirected, so on a cluster it first reads the key to detect a moved slot.
    */
   public <T> CompletionStage<T> sendKeyless(
       byte[] key, Command<N, byte @Nullable []> read, Command<N, T> command) {
@@ -209,7 +212,7 @@ public final class Router<N> {
     backingOff.forEach(Attempt::abort);
   }
 
-  /** One command until its final reply. Its steps never overlap, so it needs no lock. */
+  /** One command with its redirects and retries. These never overlap, so it needs no lock. */
   private final class Attempt<T extends @Nullable Object> {
     final CompletableFuture<T> result = new CompletableFuture<>();
     private final int slot;
@@ -281,7 +284,8 @@ public final class Router<N> {
           }
         }
         case OTHER -> {
-          // The caller answers NOSCRIPT by sending the whole script.
+          // Report NOSCRIPT even if an earlier try had an unknown outcome, so that the caller sends
+          // the whole script.
           if (String.valueOf(error.getMessage()).startsWith("NOSCRIPT")) {
             unknownOutcome = null;
           }

@@ -15,9 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads Lua files from the jar, and fills in the positions that {@code lease_record.lua} names. For
- * example, {@code sub(text, NOTE.first, NOTE.last)} becomes {@code sub(text, 217, 232)}. Redis's
- * Lua has no compile-time constants, so the server would otherwise define the names on every call.
+ * Reads Lua files from the jar, and replaces the field names that {@code lease_record.lua} defines
+ * with their byte positions. For example, {@code sub(text, NOTE.first, NOTE.last)} becomes {@code
+ * sub(text, 217, 232)}. Redis's Lua has no compile-time constants, so the server would otherwise
+ * define the names on every call.
  */
 public final class ScriptFiles {
   private static final Pattern FIELD =
@@ -26,7 +27,9 @@ public final class ScriptFiles {
   /** The Lua literal for each name, such as {@code NOTE.first}. */
   private static final Map<String, String> POSITIONS = positions();
 
-  /** The functions that cache and lock scripts share. They replace the line that names the file. */
+  /**
+   * The Lua functions that cache and lock scripts share. They replace the line "-- commands.lua".
+   */
   private static final String COMMANDS = resource("commands.lua");
 
   private ScriptFiles() {}

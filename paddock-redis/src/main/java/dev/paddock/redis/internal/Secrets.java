@@ -44,7 +44,7 @@ public final class Secrets {
     return leaks(thrown, Collections.newSetFromMap(new IdentityHashMap<>())) ? null : thrown;
   }
 
-  /** Describes the unwrapped exception in one line, or returns {@link #HIDDEN} for a password. */
+  /** Describes the exception in one line, or returns {@link #HIDDEN} if that has a password. */
   public String summary(Throwable thrown) {
     Throwable failed = Completions.unwrapAll(thrown);
     String message = failed.getMessage();

@@ -75,7 +75,7 @@ public final class SentinelWatch {
   private boolean moving;
   private long changes;
 
-  /** Takes over the connections. The name is what the Sentinels call the primary. */
+  /** Creates a watch for the primary called {@code name}. It owns the Sentinel connections. */
   public SentinelWatch(
       Environment environment,
       String name,
@@ -220,7 +220,8 @@ public final class SentinelWatch {
     }
 
     void poll() {
-      // A Sentinel that was away may have lost its configuration, and its epoch with it.
+      // Read the epoch again after a failure, because the Sentinel may have restarted without its
+      // configuration.
       Answer known = failing ? null : answer;
       sentinel
           .ask("GET-MASTER-ADDR-BY-NAME", name)
@@ -228,7 +229,10 @@ public final class SentinelWatch {
           .whenComplete((reported, failed) -> run(() -> onPollResult(reported, failed)));
     }
 
-    /** Reads the epoch with SENTINEL MASTER. That reply's address is stale during a failover. */
+    /**
+     * Adds the configuration epoch from SENTINEL MASTER, unless the primary is unchanged. The
+     * address in that reply is ignored, because it is stale during a failover.
+     */
     private CompletionStage<@Nullable Answer> withEpoch(
         @Nullable Host primary, @Nullable Answer known) {
       if (primary == null || (known != null && known.primary().equals(primary))) {

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * @param version null if the server does not report one
  */
 public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
-  /** A script that writes nothing. {@code set_repl} fails if scripts may not write after TIME. */
+  /**
+   * A script that checks, without writing, that scripts may call TIME and write afterwards. {@code
+   * set_repl} fails on servers that forbid such writes.
+   */
   public static final String PROBE =
       """
     local time = redis.pcall('TIME')
@@ -99,7 +102,10 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
     }
   }
 
-  /** Checks for Redis 7, which has sharded pub/sub and answers ASK only if all keys have moved. */
+  /**
+   * Returns whether this is Redis 7 or later, which has sharded pub/sub and answers ASK only if the
+   * node has none of a command's keys.
+   */
   public boolean isVersion7() {
     return version != null && version.major() >= 7;
   }

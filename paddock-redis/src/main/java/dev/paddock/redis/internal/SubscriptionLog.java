@@ -58,7 +58,7 @@ public final class SubscriptionLog {
   /** Logs a failure. {@code inARow} counts consecutive connections that never subscribed. */
   void connectionFailed(@Nullable Throwable cause, int inARow) {
     List<Throwable> chain = cause == null ? List.of() : Causes.of(cause);
-    // The store reports an outage itself.
+    // Do not warn about an outage, which the store already reports.
     boolean warn = inARow >= FAILURES_BEFORE_WARNING && chain.stream().noneMatch(this::isOutage);
     log.log(
         warn ? level("connection") : Level.DEBUG,

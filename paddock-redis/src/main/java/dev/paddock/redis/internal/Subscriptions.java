@@ -184,7 +184,7 @@ public final class Subscriptions {
     return nanos / 2 + Math.floorMod(environment.randomLong(), nanos / 2);
   }
 
-  /** Returns null if the environment is closed, which means that the store is closing. */
+  /** Schedules a task, or returns null if the environment is closed. */
   private Environment.@Nullable Timer schedule(Runnable task, long delayNanos) {
     try {
       return environment.schedule(task, delayNanos);
@@ -193,7 +193,7 @@ public final class Subscriptions {
     }
   }
 
-  /** Replaces the connection, once it is open, for example because the primary has moved. */
+  /** Replaces the connection, as after a failover. A connect in progress finishes first. */
   public void reconnect() {
     Session current;
     synchronized (lock) {
@@ -284,7 +284,10 @@ public final class Subscriptions {
     }
   }
 
-  /** Handles the events of one connection, whose state is ignored once it has been replaced. */
+  /**
+   * Handles the events of one connection. Once it is replaced, its events no longer change any
+   * subscription's state.
+   */
   private final class Session implements PubSubConnection.Events {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
@@ -364,7 +367,8 @@ public final class Subscriptions {
         }
         state = topic.state;
         if (state == State.UNSUBSCRIBING) {
-          // The server may go on sending, but subscribing twice does no harm.
+          // Treat a rejected UNSUBSCRIBE as done. Extra messages and a repeated SUBSCRIBE are
+          // harmless.
           topic.state = State.UNSUBSCRIBED;
         } else if (state == State.SUBSCRIBING) {
           // Keep retrying a channel that once worked, because its listeners won't resubscribe.

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A child JVM with the same class path, which communicates in lines on its standard streams. It can
- * be killed, paused and resumed. This class is thread-safe, except that one thread has to call
- * {@link #pause()} and {@link #resume()} in turn.
+ * be killed, paused and resumed. This class is thread-safe, except that calls to {@link #pause()}
+ * and {@link #resume()} must alternate on one thread.
  */
 @NullMarked
 public final class ChildJvm {

@@ -79,7 +79,7 @@ public final class ManagedEndpoint implements AutoCloseable {
                 : withScript(words, lua -> lua.replaceAll("(redis.pcall|read)\\('TIME'\\)", time));
   }
 
-  /** Lets a SCAN inside a script find nothing, as if the script ran on an empty shard. */
+  /** Makes every SCAN inside a script return no keys, as if the script ran on an empty shard. */
   public void hideKeysFromScripts() {
     commands =
         words -> withScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));

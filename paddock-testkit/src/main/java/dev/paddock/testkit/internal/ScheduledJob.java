@@ -81,7 +81,7 @@ public final class ScheduledJob {
               return lock.runIfAcquired(
                       job,
                       LeaseOptions.defaults(),
-                      // The job lasts until every other instance has had its answer.
+                      // Hold the lock until every other instance has finished its attempt.
                       lease -> {
                         answered.countDown();
                         answered.await();

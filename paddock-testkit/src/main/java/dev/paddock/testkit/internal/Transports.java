@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Timeouts and waiting for the tests of Redis clients on real servers. */
+/** Shared timeouts and helpers for the tests of Redis clients on real servers. */
 @NullMarked
 public final class Transports {
   public static final Duration LIMIT = Duration.ofSeconds(30);
