@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.paddock.internal.Wording;
-import dev.paddock.internal.cache.StoreAside;
+import dev.paddock.internal.cache.StoreCacheAside;
 import dev.paddock.internal.claim.RawValues;
 import java.time.Duration;
 import java.util.List;
@@ -137,7 +137,7 @@ public final class CacheAsideBuilder<V> {
     if (maxWait == null) {
       cache.maxWait(maxLoadTime);
     }
-    return StoreAside.of(
+    return StoreCacheAside.of(
         new AsideWording()
             .build(
                 () -> RawValues.build(cache, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),

@@ -206,7 +206,8 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (off) to 10 years; 0 by default
    */
   public CacheBuilder<K, V> serveStaleFor(Duration duration) {
-    serveStaleFor = once("serveStaleFor", serveStaleFor, Limits.window(duration, "serveStaleFor"));
+    serveStaleFor =
+        once("serveStaleFor", serveStaleFor, Limits.checkUpToTenYears(duration, "serveStaleFor"));
     return this;
   }
 
@@ -222,7 +223,8 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 to 10 years; 0 by default
    */
   public CacheBuilder<K, V> failSafeFor(Duration duration) {
-    failSafeFor = once("failSafeFor", failSafeFor, Limits.window(duration, "failSafeFor"));
+    failSafeFor =
+        once("failSafeFor", failSafeFor, Limits.checkUpToTenYears(duration, "failSafeFor"));
     return this;
   }
 
@@ -287,7 +289,7 @@ public final class CacheBuilder<K, V> {
         once(
             "negativeTimeToLive",
             negativeTimeToLive,
-            Limits.window(duration, "negativeTimeToLive"));
+            Limits.checkUpToTenYears(duration, "negativeTimeToLive"));
     return this;
   }
 
@@ -349,7 +351,7 @@ public final class CacheBuilder<K, V> {
    * @throws IllegalArgumentException if it is not between 1 ms and 1 day
    */
   public CacheBuilder<K, V> leaseTime(Duration duration) {
-    leaseTime = once("leaseTime", leaseTime, Limits.span(duration, "leaseTime"));
+    leaseTime = once("leaseTime", leaseTime, Limits.checkPositiveUpToOneDay(duration, "leaseTime"));
     return this;
   }
 
@@ -361,7 +363,8 @@ public final class CacheBuilder<K, V> {
    *     shorter, or 100 ms if {@link #leaseTime} is set.
    */
   public CacheBuilder<K, V> leaseFloor(Duration duration) {
-    leaseFloor = once("leaseFloor", leaseFloor, Limits.span(duration, "leaseFloor"));
+    leaseFloor =
+        once("leaseFloor", leaseFloor, Limits.checkPositiveUpToOneDay(duration, "leaseFloor"));
     return this;
   }
 
@@ -374,7 +377,7 @@ public final class CacheBuilder<K, V> {
    *     #leaseTime} is set, renewal is off, or {@code maxWait} does not exceed the floor.
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
-    leaseCap = once("leaseCap", leaseCap, Limits.span(duration, "leaseCap"));
+    leaseCap = once("leaseCap", leaseCap, Limits.checkPositiveUpToOneDay(duration, "leaseCap"));
     return this;
   }
 
@@ -400,7 +403,8 @@ public final class CacheBuilder<K, V> {
    * @param duration 1 ms to 1 day; 30 seconds by default
    */
   public CacheBuilder<K, V> maxLoadTime(Duration duration) {
-    maxLoadTime = once("maxLoadTime", maxLoadTime, Limits.span(duration, "maxLoadTime"));
+    maxLoadTime =
+        once("maxLoadTime", maxLoadTime, Limits.checkPositiveUpToOneDay(duration, "maxLoadTime"));
     return this;
   }
 
@@ -417,7 +421,10 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> softLoadTimeout(Duration duration) {
     softLoadTimeout =
-        once("softLoadTimeout", softLoadTimeout, Limits.span(duration, "softLoadTimeout"));
+        once(
+            "softLoadTimeout",
+            softLoadTimeout,
+            Limits.checkPositiveUpToOneDay(duration, "softLoadTimeout"));
     return this;
   }
 
@@ -435,7 +442,10 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> hardLoadTimeout(Duration duration) {
     hardLoadTimeout =
-        once("hardLoadTimeout", hardLoadTimeout, Limits.span(duration, "hardLoadTimeout"));
+        once(
+            "hardLoadTimeout",
+            hardLoadTimeout,
+            Limits.checkPositiveUpToOneDay(duration, "hardLoadTimeout"));
     return this;
   }
 
@@ -451,7 +461,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (no backoff) to 1 day; 1 second by default
    */
   public CacheBuilder<K, V> coolDown(Duration duration) {
-    coolDown = once("coolDown", coolDown, Limits.pause(duration, "coolDown"));
+    coolDown = once("coolDown", coolDown, Limits.checkUpToOneDay(duration, "coolDown"));
     return this;
   }
 
@@ -463,7 +473,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 to 1 day; 0 by default
    */
   public CacheBuilder<K, V> holdOff(Duration duration) {
-    holdOff = once("holdOff", holdOff, Limits.pause(duration, "holdOff"));
+    holdOff = once("holdOff", holdOff, Limits.checkUpToOneDay(duration, "holdOff"));
     return this;
   }
 
@@ -478,7 +488,10 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> outageTimeToLive(Duration duration) {
     outageTimeToLive =
-        once("outageTimeToLive", outageTimeToLive, Limits.pause(duration, "outageTimeToLive"));
+        once(
+            "outageTimeToLive",
+            outageTimeToLive,
+            Limits.checkUpToOneDay(duration, "outageTimeToLive"));
     return this;
   }
 
@@ -640,7 +653,10 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> nearTimeToLive(Duration duration) {
     nearTimeToLive =
-        once("nearTimeToLive", nearTimeToLive, Limits.span(duration, "nearTimeToLive"));
+        once(
+            "nearTimeToLive",
+            nearTimeToLive,
+            Limits.checkPositiveUpToOneDay(duration, "nearTimeToLive"));
     return this;
   }
 
@@ -657,7 +673,7 @@ public final class CacheBuilder<K, V> {
    * @param lag 0 to 1 hour; 1 second suits most caches
    */
   public CacheBuilder<K, V> tagLag(Duration lag) {
-    tagLag = once("tagLag", tagLag, Limits.lag(lag, "tagLag"));
+    tagLag = once("tagLag", tagLag, Limits.checkUpToOneHour(lag, "tagLag"));
     return this;
   }
 
@@ -670,7 +686,7 @@ public final class CacheBuilder<K, V> {
    * @param skew 0 to 1 hour; 100 ms by default
    */
   public CacheBuilder<K, V> tagSkew(Duration skew) {
-    tagSkew = once("tagSkew", tagSkew, Limits.lag(skew, "tagSkew"));
+    tagSkew = once("tagSkew", tagSkew, Limits.checkUpToOneHour(skew, "tagSkew"));
     return this;
   }
 

@@ -151,7 +151,7 @@ public final class CallOptions<K, V> {
         timeToLive,
         missExpected,
         bypassed,
-        Limits.tags(List.of(), names));
+        Limits.mergeTags(List.of(), names));
   }
 
   /** Returns how long the call waits for another caller's load. */

@@ -305,7 +305,7 @@ public final class LeaseLock implements AutoCloseable {
     public Builder store(String uri) {
       requireNonNull(uri, "uri");
       LeaseStoreProvider chosen =
-          Providers.only(
+          Providers.findUnique(
               ServiceLoader.load(LeaseStoreProvider.class), provider -> provider.accepts(uri), uri);
       if (chosen != null) {
         return store(chosen.factory(uri));
@@ -349,7 +349,10 @@ public final class LeaseLock implements AutoCloseable {
      */
     public Builder connectTimeout(Duration duration) {
       connectTimeout =
-          setOnce("connectTimeout", connectTimeout, Limits.span(duration, "connectTimeout"));
+          setOnce(
+              "connectTimeout",
+              connectTimeout,
+              Limits.checkPositiveUpToOneDay(duration, "connectTimeout"));
       return this;
     }
 
@@ -362,7 +365,10 @@ public final class LeaseLock implements AutoCloseable {
      */
     public Builder commandTimeout(Duration duration) {
       commandTimeout =
-          setOnce("commandTimeout", commandTimeout, Limits.span(duration, "commandTimeout"));
+          setOnce(
+              "commandTimeout",
+              commandTimeout,
+              Limits.checkPositiveUpToOneDay(duration, "commandTimeout"));
       return this;
     }
 

@@ -83,7 +83,7 @@ public final class LeaseOptions {
    */
   public LeaseOptions leaseTime(Duration duration) {
     return new LeaseOptions(
-        Limits.span(duration, "leaseTime"),
+        Limits.checkPositiveUpToOneDay(duration, "leaseTime"),
         waitTime,
         holdTimeMax,
         interruptOnLoss,
@@ -103,7 +103,7 @@ public final class LeaseOptions {
   public LeaseOptions waitTime(Duration duration) {
     return new LeaseOptions(
         leaseTime,
-        Limits.pause(duration, "waitTime"),
+        Limits.checkUpToOneDay(duration, "waitTime"),
         holdTimeMax,
         interruptOnLoss,
         onLost,
@@ -122,7 +122,7 @@ public final class LeaseOptions {
     return new LeaseOptions(
         leaseTime,
         waitTime,
-        Limits.span(longest, "renewFor"),
+        Limits.checkPositiveUpToOneDay(longest, "renewFor"),
         interruptOnLoss,
         onLost,
         holdAtLeast,

@@ -11,7 +11,7 @@ import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.internal.Wording;
 import dev.paddock.internal.cache.Engine;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.store.LateStore;
+import dev.paddock.internal.store.DeferredStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Invalidator;
@@ -250,7 +250,7 @@ public final class Paddock implements AutoCloseable {
     public Builder store(String uri) {
       requireNonNull(uri, "uri");
       StoreProvider chosen =
-          Providers.only(
+          Providers.findUnique(
               ServiceLoader.load(StoreProvider.class), provider -> provider.accepts(uri), uri);
       if (chosen != null) {
         return store(chosen.factory(uri));
@@ -296,7 +296,10 @@ public final class Paddock implements AutoCloseable {
      */
     public Builder connectTimeout(Duration duration) {
       connectTimeout =
-          once("connectTimeout", connectTimeout, Limits.span(duration, "connectTimeout"));
+          once(
+              "connectTimeout",
+              connectTimeout,
+              Limits.checkPositiveUpToOneDay(duration, "connectTimeout"));
       return this;
     }
 
@@ -316,7 +319,10 @@ public final class Paddock implements AutoCloseable {
      */
     public Builder commandTimeout(Duration duration) {
       commandTimeout =
-          once("commandTimeout", commandTimeout, Limits.span(duration, "commandTimeout"));
+          once(
+              "commandTimeout",
+              commandTimeout,
+              Limits.checkPositiveUpToOneDay(duration, "commandTimeout"));
       return this;
     }
 
@@ -407,8 +413,8 @@ public final class Paddock implements AutoCloseable {
       try {
         opened =
             withoutStore != null && withoutStore
-                ? LateStore.open(factory, surroundings, options)
-                : Wording.ofBuild().open(() -> factory.open(surroundings, options));
+                ? DeferredStore.open(factory, surroundings, options)
+                : Wording.current().open(() -> factory.open(surroundings, options));
       } catch (RuntimeException e) {
         surroundings.close();
         throw e;

@@ -20,7 +20,7 @@ final class Providers {
    * @throws IllegalArgumentException if several accept it, because the class path's order is
    *     arbitrary
    */
-  static <P> @Nullable P only(Iterable<P> providers, Predicate<P> accepts, String uri) {
+  static <P> @Nullable P findUnique(Iterable<P> providers, Predicate<P> accepts, String uri) {
     List<P> all = new ArrayList<>();
     for (P provider : providers) {
       if (accepts.test(provider)) {

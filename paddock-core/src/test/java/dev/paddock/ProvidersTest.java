@@ -15,13 +15,13 @@ final class ProvidersTest {
 
   @Test
   void only_theOneThatAccepts_isTaken() {
-    assertThat(Providers.only(List.of("a", 1L), Long.class::isInstance, URI)).isEqualTo(1L);
-    assertThat(Providers.only(List.<Object>of("a"), Long.class::isInstance, URI)).isNull();
+    assertThat(Providers.findUnique(List.of("a", 1L), Long.class::isInstance, URI)).isEqualTo(1L);
+    assertThat(Providers.findUnique(List.<Object>of("a"), Long.class::isInstance, URI)).isNull();
   }
 
   @Test
   void only_ofSeveral_isAnErrorThatNamesThemAndNoPassword() {
-    assertThatThrownBy(() -> Providers.only(List.of("a", 1L), each -> true, URI))
+    assertThatThrownBy(() -> Providers.findUnique(List.of("a", 1L), each -> true, URI))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("redis://: java.lang.Long and java.lang.String;")
         .hasMessageContaining("JedisRedis.connect(uri)")

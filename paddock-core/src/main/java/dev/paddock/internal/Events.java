@@ -40,18 +40,18 @@ public final class Events<E> {
   }
 
   /** Returns whether there are listeners, so that callers can avoid creating unused events. */
-  public boolean on() {
+  public boolean hasListeners() {
     return !listeners.isEmpty();
   }
 
   public void emit(E event) {
     for (Registration<E> each : listeners) {
-      guard(each.listener(), () -> each.callback().accept(event));
+      runSafely(each.listener(), () -> each.callback().accept(event));
     }
   }
 
   /** Runs a listener's callback, and keeps its exceptions from reaching the caller. */
-  public void guard(Object listener, Runnable callback) {
+  public void runSafely(Object listener, Runnable callback) {
     try {
       callback.run();
     } catch (Throwable e) {

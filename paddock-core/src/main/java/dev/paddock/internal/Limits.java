@@ -43,7 +43,7 @@ public final class Limits {
     return between(value, option, ONE_MILLI, TEN_YEARS);
   }
 
-  public static Duration window(Duration value, String option) {
+  public static Duration checkUpToTenYears(Duration value, String option) {
     return between(value, option, Duration.ZERO, TEN_YEARS);
   }
 
@@ -51,11 +51,11 @@ public final class Limits {
     return between(value, "maxWait", Duration.ZERO, ONE_DAY);
   }
 
-  public static Duration span(Duration value, String option) {
+  public static Duration checkPositiveUpToOneDay(Duration value, String option) {
     return between(value, option, ONE_MILLI, ONE_DAY);
   }
 
-  public static Duration pause(Duration value, String option) {
+  public static Duration checkUpToOneDay(Duration value, String option) {
     return between(value, option, Duration.ZERO, ONE_DAY);
   }
 
@@ -73,7 +73,7 @@ public final class Limits {
     return value;
   }
 
-  public static Duration lag(Duration value, String option) {
+  public static Duration checkUpToOneHour(Duration value, String option) {
     return between(value, option, Duration.ZERO, Duration.ofHours(1));
   }
 
@@ -107,7 +107,7 @@ public final class Limits {
   }
 
   /** Returns the existing tags followed by the new ones, without duplicates. */
-  public static List<String> tags(List<String> before, String... more) {
+  public static List<String> mergeTags(List<String> before, String... more) {
     Set<String> all = new LinkedHashSet<>(before);
     for (String tag : more) {
       all.add(tag(tag));

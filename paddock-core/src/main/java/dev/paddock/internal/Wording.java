@@ -36,7 +36,7 @@ public class Wording {
   protected Wording() {}
 
   /** Returns the wording of the enclosing {@link #build} call, or {@link #JAVA} outside one. */
-  public static Wording ofBuild() {
+  public static Wording current() {
     return Objects.requireNonNullElse(BUILDING.get(), JAVA);
   }
 
@@ -63,7 +63,7 @@ public class Wording {
   }
 
   /** Returns sentences for the log that say how calls behave while Redis is unreachable. */
-  public String outage() {
+  public String outageDescription() {
     return "Each process loads keys independently.";
   }
 
@@ -82,7 +82,7 @@ public class Wording {
   }
 
   /** As {@link #reword}, but returns an empty text if one of the terms does not apply. */
-  public final String remedy(String text) {
+  public final String rewordIfApplicable(String text) {
     return TERM.matcher(text).results().anyMatch(term -> name(term.group()) == null)
         ? ""
         : reword(text);

@@ -24,7 +24,7 @@ final class WorkerPool implements Executor {
 
   private final ConcurrentLinkedDeque<Runnable> queue = new ConcurrentLinkedDeque<>();
   private final AtomicBoolean starting = new AtomicBoolean();
-  private final AtomicBoolean watching = new AtomicBoolean();
+  private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
   private final AtomicInteger workers = new AtomicInteger();
   private final ExecutorService threads;
   private final Executor afterDelay;
@@ -42,13 +42,13 @@ final class WorkerPool implements Executor {
       throw new RejectedExecutionException("the executor is shut down");
     }
     queue.add(task);
-    if (!signal() && queue.removeLastOccurrence(task)) {
+    if (!ensureWorker() && queue.removeLastOccurrence(task)) {
       throw new RejectedExecutionException("the executor is shut down");
     }
   }
 
   /** Makes sure that queued tasks get a worker. Returns false if a shutdown prevents that. */
-  private boolean signal() {
+  private boolean ensureWorker() {
     try {
       if (workers.get() >= limit) {
         watchForStall();
@@ -64,14 +64,14 @@ final class WorkerPool implements Executor {
 
   private void watchForStall() {
     Runnable oldest = queue.peek();
-    if (oldest != null && watching.compareAndSet(false, true)) {
+    if (oldest != null && stallCheckScheduled.compareAndSet(false, true)) {
       afterDelay.execute(
           () -> {
-            watching.set(false);
+            stallCheckScheduled.set(false);
             if (oldest.equals(queue.peek()) && workers.get() < limit + RESERVE) {
               start(true);
             }
-            signal();
+            ensureWorker();
           });
     }
   }
@@ -89,7 +89,7 @@ final class WorkerPool implements Executor {
       Runnable task;
       while ((task = reserve ? queue.pollLast() : queue.poll()) != null) {
         if (!queue.isEmpty()) {
-          signal();
+          ensureWorker();
         }
         task.run();
         // An interrupt belongs to the task that has just ended.
@@ -98,7 +98,7 @@ final class WorkerPool implements Executor {
     } finally {
       workers.decrementAndGet();
       if (!queue.isEmpty()) {
-        signal();
+        ensureWorker();
       }
     }
   }

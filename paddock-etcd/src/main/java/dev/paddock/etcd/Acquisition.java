@@ -33,7 +33,7 @@ final class Acquisition {
   private long ttlSeconds;
   private long token;
   private final String holder;
-  private final AtomicReference<Environment.Timer> expiry = new AtomicReference<>(() -> {});
+  private final AtomicReference<Environment.Timer> expiryTimer = new AtomicReference<>(() -> {});
 
   Acquisition(String holder) {
     this.holder = holder;
@@ -45,7 +45,7 @@ final class Acquisition {
 
   /** Replaces the timer that drops this acquisition from memory. */
   void setExpiryTimer(Environment.Timer timer) {
-    expiry.getAndSet(timer).cancel();
+    expiryTimer.getAndSet(timer).cancel();
   }
 
   /** Moves to WRITING, or returns false if the acquisition was abandoned. */
@@ -79,7 +79,7 @@ final class Acquisition {
   }
 
   /** Prevents the put if it has not been sent yet, and returns the previous state. */
-  State stop() {
+  State abandonIfUnsent() {
     lock.lock();
     try {
       State before = state;

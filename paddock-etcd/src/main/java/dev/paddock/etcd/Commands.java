@@ -48,7 +48,7 @@ final class Commands {
       Function<Client, ? extends CompletionStage<T>> command,
       Consumer<T> onExtraReply) {
     Command<T> sent = new Command<>(operation, name, command, onExtraReply);
-    sent.tick(0);
+    sent.hedgeOrTimeOut(0);
     CompletionStage<T> done = sent.result;
     done.whenComplete((reply, error) -> sent.timer.cancel());
     return sent.result;
@@ -63,7 +63,7 @@ final class Commands {
     private final Consumer<T> onExtraReply;
     private final int firstMember = members.preferred();
     private final AtomicInteger attempts = new AtomicInteger();
-    private final Set<Integer> tlsFailures = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> membersWithTlsFailure = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Throwable lastError;
 
     Command(
@@ -77,7 +77,7 @@ final class Commands {
       this.onExtraReply = onExtraReply;
     }
 
-    void tick(int count) {
+    void hedgeOrTimeOut(int count) {
       if (result.isDone()) {
         return;
       }
@@ -87,7 +87,8 @@ final class Commands {
       }
       try {
         timer =
-            environment.schedule(() -> tick(count + 1), timeout.toNanos() / MAX_HEDGED_ATTEMPTS);
+            environment.schedule(
+                () -> hedgeOrTimeOut(count + 1), timeout.toNanos() / MAX_HEDGED_ATTEMPTS);
       } catch (RejectedExecutionException e) {
         result.completeExceptionally(Failures.closed(operation, name));
         return;
@@ -117,17 +118,17 @@ final class Commands {
             }
           });
       if (member != firstMember) {
-        members.reconnect();
+        members.resetReconnectBackoff();
       }
     }
 
     private void onError(int member, Throwable error, int failoversLeft) {
       lastError = error;
       if (Failures.tlsCause(error) != null) {
-        tlsFailures.add(member % members.size());
+        membersWithTlsFailure.add(member % members.size());
       }
-      if (!Failures.isUnavailable(error) || tlsFailures.size() == members.size()) {
-        members.reconnect();
+      if (!Failures.isUnavailable(error) || membersWithTlsFailure.size() == members.size()) {
+        members.resetReconnectBackoff();
         result.completeExceptionally(Failures.of(operation, name, error));
       } else if (failoversLeft > 0 && !result.isDone()) {
         attempt(failoversLeft - 1);

@@ -68,7 +68,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   private final Members members;
   private final long operationTimeoutMillis;
-  private final boolean ownClient;
+  private final boolean ownsClients;
   private final String address;
   private final Environment environment;
   private final Commands commands;
@@ -79,13 +79,13 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   EtcdLeaseStore(
       List<Client> clients,
-      boolean ownClient,
+      boolean ownsClients,
       String address,
       Environment environment,
       StoreOptions options) {
     this.members = new Members(clients, environment);
     this.operationTimeoutMillis = options.commandTimeout().toMillis() * MAX_ROUND_TRIPS;
-    this.ownClient = ownClient;
+    this.ownsClients = ownsClients;
     this.address = address;
     this.environment = environment;
     this.commands = new Commands(members, environment, options.commandTimeout());
@@ -156,7 +156,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   }
                   long waited = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - askedNanos);
                   if (waited > request.validForMillis()) {
-                    discard(request.owner(), own, lease.id());
+                    forgetAndRevoke(request.owner(), own, lease.id());
                     return CompletableFuture.completedFuture(
                         new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0));
                   }
@@ -169,12 +169,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             return;
           }
           boolean notWritten =
-              own.stop() == Acquisition.State.GRANTING
+              own.abandonIfUnsent() == Acquisition.State.GRANTING
                   || !Failures.of("ACQUIRE", request.name(), error).mayHaveHappened();
           // If the key may have been written, keep the acquisition for the release that the engine
           // will send.
           if (notWritten) {
-            discard(request.owner(), own, own.etcdLease());
+            forgetAndRevoke(request.owner(), own, own.etcdLease());
           }
         });
     return reply;
@@ -219,7 +219,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     .thenApply(extension -> toAcquireReply(token, extension))
                     .toCompletableFuture();
               }
-              discard(request.owner(), own, lease.id());
+              forgetAndRevoke(request.owner(), own, lease.id());
               return CompletableFuture.completedFuture(
                   new LeaseReply(LeaseReply.Status.HELD, 0, 0));
             });
@@ -244,7 +244,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return commands.send(
         operation,
         name,
-        client -> client.getLeaseClient().grant(KeyTtl.seconds(millis)),
+        client -> client.getLeaseClient().grant(KeyTtl.ceilSeconds(millis)),
         surplus -> revokeInBackground(surplus.getID()));
   }
 
@@ -267,7 +267,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     }
   }
 
-  private void discard(String owner, Acquisition own, long etcdLease) {
+  private void forgetAndRevoke(String owner, Acquisition own, long etcdLease) {
     forget(owner, own);
     revokeInBackground(etcdLease);
   }
@@ -318,7 +318,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                 forget(owner, acquisitions.get(owner));
                 return CompletableFuture.completedFuture(LeaseExtension.LOST);
               }
-              return move("EXTEND", name, found, move.millis())
+              return moveToNewLease("EXTEND", name, found, move.millis())
                   .thenCompose(
                       lease -> {
                         if (lease.isEmpty()) {
@@ -400,7 +400,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     if (own == null) {
       return releaseUntracked(name, owner);
     }
-    Acquisition.State before = own.stop();
+    Acquisition.State before = own.abandonIfUnsent();
     if (before == Acquisition.State.GRANTING || before == Acquisition.State.STOPPED) {
       forget(owner, own);
       return CompletableFuture.completedFuture(false);
@@ -410,7 +410,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         .thenCompose(
             deleted -> {
               if (before == Acquisition.State.HELD) {
-                discard(owner, own, own.etcdLease());
+                forgetAndRevoke(owner, own, own.etcdLease());
                 return CompletableFuture.completedFuture(deleted);
               }
               // The put may still be in transit. Revoking its etcd lease makes it fail.
@@ -471,7 +471,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     Acquisition own = acquisitions.get(owner);
     KeyTtl ttl = own == null ? null : own.ttl();
     if (ttl != null) {
-      ttl.finish();
+      ttl.forbidMoves();
     }
     forget(owner, own);
     return read("RELEASE", name)
@@ -480,7 +480,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
               KeyValue found = firstOrNull(response);
               return found == null || !owns(owner, found)
                   ? CompletableFuture.completedFuture(false)
-                  : move("RELEASE", name, found, millis)
+                  : moveToNewLease("RELEASE", name, found, millis)
                       .thenCompose(
                           lease ->
                               lease.isPresent()
@@ -490,7 +490,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** Moves a key to a new etcd lease. Completes empty if the key has changed since it was read. */
-  private CompletableFuture<Optional<LeaseGrantResponse>> move(
+  private CompletableFuture<Optional<LeaseGrantResponse>> moveToNewLease(
       String operation, String name, KeyValue found, long millis) {
     ByteSequence key = LeaseRecord.key(name);
     Cmp unchanged = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(found.getModRevision()));
@@ -613,7 +613,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     if (closed.compareAndSet(false, true)) {
       watches.close();
       acquisitions.clear();
-      if (ownClient) {
+      if (ownsClients) {
         members.close();
       }
     }

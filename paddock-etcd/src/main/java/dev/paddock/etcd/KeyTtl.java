@@ -29,18 +29,18 @@ final class KeyTtl {
   private long etcdLease;
   private long requestedSeconds;
   private long minExpiryNanos;
-  private long moves;
+  private long lastStartedMove;
   private long lastCompletedMove;
-  private boolean finished;
+  private boolean movesForbidden;
 
   KeyTtl(Environment environment, long etcdLease, long leaseMillis) {
     this.environment = environment;
     this.etcdLease = etcdLease;
-    this.requestedSeconds = seconds(leaseMillis);
+    this.requestedSeconds = ceilSeconds(leaseMillis);
     this.minExpiryNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
   }
 
-  static long seconds(long millis) {
+  static long ceilSeconds(long millis) {
     return (millis + 999) / 1000;
   }
 
@@ -71,17 +71,19 @@ final class KeyTtl {
   long leaseToKeepAlive(long leaseMillis) {
     lock.lock();
     try {
-      return lastCompletedMove == moves && seconds(leaseMillis) == requestedSeconds ? etcdLease : 0;
+      return lastCompletedMove == lastStartedMove && ceilSeconds(leaseMillis) == requestedSeconds
+          ? etcdLease
+          : 0;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Begins a move, or returns null after {@link #finish}. The caller reads the key first. */
+  /** Begins a move, or returns null after {@link #forbidMoves}. The caller reads the key first. */
   @Nullable Move beginMove(long leaseMillis) {
     lock.lock();
     try {
-      return finished ? null : new Move(++moves, recordExtension(leaseMillis));
+      return movesForbidden ? null : new Move(++lastStartedMove, recordExtension(leaseMillis));
     } finally {
       lock.unlock();
     }
@@ -90,10 +92,10 @@ final class KeyTtl {
   void completeMove(Move move, long newLease) {
     lock.lock();
     try {
-      if (move.number() == moves) {
-        lastCompletedMove = moves;
+      if (move.number() == lastStartedMove) {
+        lastCompletedMove = lastStartedMove;
         etcdLease = newLease;
-        requestedSeconds = seconds(move.millis());
+        requestedSeconds = ceilSeconds(move.millis());
       }
     } finally {
       lock.unlock();
@@ -104,10 +106,10 @@ final class KeyTtl {
    * Forbids further moves, so that an extension in progress cannot overwrite the TTL that a release
    * sets for {@code holdAtLeast}.
    */
-  void finish() {
+  void forbidMoves() {
     lock.lock();
     try {
-      finished = true;
+      movesForbidden = true;
     } finally {
       lock.unlock();
     }

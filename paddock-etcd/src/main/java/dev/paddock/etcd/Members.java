@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 /** A store's clients: one per etcd member, or the application's. Prefers a member that responds. */
 final class Members {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long RESET_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final List<Client> clients;
   private final Environment environment;
   private final AtomicInteger preferred = new AtomicInteger();
-  private final AtomicLong reconnectNanos;
-  private volatile boolean canReconnect = true;
+  private final AtomicLong nextResetNanos;
+  private volatile boolean canResetBackoff = true;
 
   Members(List<Client> clients, Environment environment) {
     this.clients = clients;
     this.environment = environment;
-    this.reconnectNanos = new AtomicLong(environment.nanoTime());
+    this.nextResetNanos = new AtomicLong(environment.nanoTime());
   }
 
   int size() {
@@ -58,12 +58,12 @@ final class Members {
   }
 
   /** Resets gRPC's reconnect backoff, which grows to two minutes. Runs at most twice a second. */
-  void reconnect() {
+  void resetReconnectBackoff() {
     long now = environment.nanoTime();
-    long due = reconnectNanos.get();
-    if (!canReconnect
+    long due = nextResetNanos.get();
+    if (!canResetBackoff
         || now - due < 0
-        || !reconnectNanos.compareAndSet(due, now + RECONNECT_NANOS)) {
+        || !nextResetNanos.compareAndSet(due, now + RESET_INTERVAL_NANOS)) {
       return;
     }
     try {
@@ -71,7 +71,7 @@ final class Members {
         channel(i).resetConnectBackoff();
       }
     } catch (ReflectiveOperationException | RuntimeException e) {
-      canReconnect = false;
+      canResetBackoff = false;
       LOGGER.log(
           System.Logger.Level.WARNING,
           "Cannot reset the backoff of this etcd client; reconnecting may take up to two minutes",

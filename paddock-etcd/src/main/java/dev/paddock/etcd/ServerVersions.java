@@ -26,7 +26,7 @@ final class ServerVersions {
   private final Members members;
   private final String address;
   private final Duration timeout;
-  private final Set<String> reported = ConcurrentHashMap.newKeySet();
+  private final Set<String> warnedVersions = ConcurrentHashMap.newKeySet();
 
   ServerVersions(Members members, String address, Duration timeout) {
     this.members = members;
@@ -81,7 +81,7 @@ final class ServerVersions {
     @Override
     public void onNext(StatusResponse status) {
       String version = status.getVersion();
-      if (revokesRenewedLeases(version) && reported.add(version)) {
+      if (revokesRenewedLeases(version) && warnedVersions.add(version)) {
         LOGGER.log(
             System.Logger.Level.WARNING,
             "etcd at {0} has version {1}, which can revoke renewed leases after its leader stalls,"

@@ -4,7 +4,7 @@
  */
 package dev.paddock.etcd;
 
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LossWatch.Signal;
@@ -31,7 +31,7 @@ final class Watches {
   /** Notifies a waiter when the lock's key is deleted, or when a delete may have been missed. */
   HintSubscription watchForRelease(String name, Runnable onHint) {
     if (closed) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
     CompletableFuture<Boolean> ready = new CompletableFuture<>();
     Runnable end =

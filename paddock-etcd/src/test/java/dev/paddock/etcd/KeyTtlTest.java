@@ -51,7 +51,7 @@ final class KeyTtlTest {
 
   @Test
   void move_afterTheHolderHasFinished_isRefused() {
-    ttl.finish();
+    ttl.forbidMoves();
 
     assertThat(ttl.beginMove(2_000)).isNull();
   }

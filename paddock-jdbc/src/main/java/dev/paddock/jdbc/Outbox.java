@@ -42,7 +42,7 @@ public final class Outbox implements AutoCloseable {
   private static final String DEFAULT_TABLE = "paddock_outbox";
 
   /** Leaves room for the index's suffix in PostgreSQL's 63 characters. */
-  private static final Pattern TABLE =
+  private static final Pattern TABLE_NAME_PATTERN =
       Pattern.compile("(?:[A-Za-z_][\\w$]*\\.){0,2}[A-Za-z_][\\w$]{0,58}");
 
   private final OutboxTable table;
@@ -86,7 +86,7 @@ public final class Outbox implements AutoCloseable {
   }
 
   private static String tableName(String table) {
-    if (!TABLE.matcher(requireNonNull(table, "table")).matches()) {
+    if (!TABLE_NAME_PATTERN.matcher(requireNonNull(table, "table")).matches()) {
       throw new IllegalArgumentException(
           "An outbox table name must have up to 59 letters, digits, _ or $, optionally after a schema, but is \""
               + table

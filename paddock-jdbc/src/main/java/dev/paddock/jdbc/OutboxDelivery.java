@@ -31,10 +31,10 @@ final class OutboxDelivery {
   /** The receipt queue's capacity. A row whose receipt is dropped is delivered again. */
   private static final int MAX_RECEIPTS = 100_000;
 
-  private static final long MILLIS_PER_ROW = 3;
+  private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
   /** Below ten seconds, because a longer delay makes relays assume that the clock was set back. */
-  private static final long MAX_EXTRA_MILLIS = 9_000;
+  private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
   /** A delivered row's ID, and the state that the relay must record for it. */
   @SuppressWarnings("ArrayRecordComponent") // Receipts are never compared.
@@ -47,7 +47,8 @@ final class OutboxDelivery {
   private final BlockingQueue<Receipt> receipts = new LinkedBlockingQueue<>(MAX_RECEIPTS);
   private final Invalidator invalidator;
   private final Outbox.@Nullable CustomHandler handler;
-  private final Map<Outbox.CustomHandler, HandlerCalls> calls = new ConcurrentHashMap<>();
+  private final Map<Outbox.CustomHandler, CustomHandlerExecutor> handlerExecutors =
+      new ConcurrentHashMap<>();
   private final OutboxLog log;
 
   OutboxDelivery(Invalidator invalidator, Outbox.@Nullable CustomHandler handler, OutboxLog log) {
@@ -71,7 +72,7 @@ final class OutboxDelivery {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {
       OutboxMessage message = OutboxMessage.decode(row);
-      replacement = route.insteadOf(message.invalidation(), message.custom());
+      replacement = route.replacementPayload(message.invalidation(), message.custom());
     }
     return new OutboxRow(
         row.id(), row.cache(), row.payload(), row.state(), row.dueAt(), replacement);
@@ -82,7 +83,7 @@ final class OutboxDelivery {
    */
   CompletableFuture<Integer> deliver(List<OutboxRow> rows, long writer) {
     return handler instanceof DeliveryRoute route
-        ? route.admit(() -> sendAll(rows, writer))
+        ? route.runUnlessStopped(() -> sendAll(rows, writer))
         : sendAll(rows, writer);
   }
 
@@ -181,12 +182,12 @@ final class OutboxDelivery {
     CompletionStage<Generation> ready =
         via instanceof DeliveryRoute route
             ? generation.thenCompose(
-                read -> route.announce(invalidation, custom, writer).thenApply(done -> read))
+                read -> route.logChange(invalidation, custom, writer).thenApply(done -> read))
             : generation;
     byte[] argument = replacement != null ? replacement : custom;
     if (argument != null) {
       return ready.thenCompose(
-          read -> handle(via, invalidation.cache(), argument).thenApply(done -> read));
+          read -> callHandler(via, invalidation.cache(), argument).thenApply(done -> read));
     }
     // Without a generation the row stays undelivered. The send is still awaited: if it fails too,
     // it queues a replay, which protects the caller's next read.
@@ -199,7 +200,7 @@ final class OutboxDelivery {
   private CompletionStage<?> sendVia(
       Outbox.@Nullable CustomHandler via, Invalidation invalidation, boolean announced) {
     if (via instanceof DeliveryRoute route) {
-      return announced ? route.sendAnnounced(invalidation) : route.send(invalidation);
+      return announced ? route.sendAfterLogging(invalidation) : route.send(invalidation);
     }
     return invalidator.send(invalidation);
   }
@@ -208,13 +209,13 @@ final class OutboxDelivery {
    * Returns how much longer relays must leave new rows to the transaction that inserted them. A
    * relay's delivery would also evict the values that this transaction has put.
    */
-  long extraMillisFor(int rows) {
+  long extraTakeoverDelayMillis(int rows) {
     if (!(handler instanceof DeliveryRoute route)) {
       return 0;
     }
-    return route.hasRefilled()
-        ? MAX_EXTRA_MILLIS
-        : Math.min(MAX_EXTRA_MILLIS, rows * MILLIS_PER_ROW);
+    return route.hasPutsAfterClear()
+        ? MAX_EXTRA_TAKEOVER_DELAY_MILLIS
+        : Math.min(MAX_EXTRA_TAKEOVER_DELAY_MILLIS, rows * TAKEOVER_DELAY_MILLIS_PER_ROW);
   }
 
   /** Returns whether only Paddock's own code awaits deliveries, so no thread switch is needed. */
@@ -222,13 +223,13 @@ final class OutboxDelivery {
     return handler instanceof DeliveryRoute;
   }
 
-  private CompletableFuture<Boolean> handle(
+  private CompletableFuture<Boolean> callHandler(
       Outbox.@Nullable CustomHandler via, String cache, byte[] payload) {
     if (via == null) {
       throw new IllegalStateException("this process has no customHandler");
     }
-    return calls
-        .computeIfAbsent(via, each -> new HandlerCalls(each, invalidator.environment()))
+    return handlerExecutors
+        .computeIfAbsent(via, each -> new CustomHandlerExecutor(each, invalidator.environment()))
         .submit(cache, payload);
   }
 

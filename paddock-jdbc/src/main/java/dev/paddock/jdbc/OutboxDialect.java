@@ -23,10 +23,10 @@ enum OutboxDialect {
   MYSQL("TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000"),
   H2("CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000 AS BIGINT)");
 
-  final String nowMillis;
+  final String nowMillisSql;
 
-  OutboxDialect(String nowMillis) {
-    this.nowMillis = nowMillis;
+  OutboxDialect(String nowMillisSql) {
+    this.nowMillisSql = nowMillisSql;
   }
 
   static OutboxDialect of(Connection connection) throws SQLException {
@@ -58,14 +58,15 @@ enum OutboxDialect {
         || (this == MYSQL && isolation != Connection.TRANSACTION_READ_UNCOMMITTED);
   }
 
-  String resource() {
+  String ddlResourcePath() {
     return "dev/paddock/jdbc/outbox-" + name().toLowerCase(Locale.ROOT) + ".sql";
   }
 
   String ddl(String table) {
     String index = table.substring(table.lastIndexOf('.') + 1) + "_due";
     try (InputStream in =
-        requireNonNull(Outbox.class.getResourceAsStream("/" + resource()), resource())) {
+        requireNonNull(
+            Outbox.class.getResourceAsStream("/" + ddlResourcePath()), ddlResourcePath())) {
       String text = new String(in.readAllBytes(), UTF_8);
       return Pattern.compile("paddock_outbox(_due)?")
           .matcher(text.substring(text.indexOf("CREATE")).strip())

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
 record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
   private static final byte VERSION = 1;
-  private static final int HEADER = 2 + 2 * Long.BYTES + 3 * Integer.BYTES;
+  private static final int HEADER_BYTES = 2 + 2 * Long.BYTES + 3 * Integer.BYTES;
 
   byte[] encode() {
     byte[] space = invalidation.target().space();
@@ -33,7 +33,8 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
           case TAG -> 'T';
           case ALL -> 'A';
         };
-    ByteBuffer out = ByteBuffer.allocate(HEADER + space.length + subject.length + extra.length);
+    ByteBuffer out =
+        ByteBuffer.allocate(HEADER_BYTES + space.length + subject.length + extra.length);
     out.put(VERSION).put((byte) kind);
     out.putLong(invalidation.marginMillis()).putLong(invalidation.markerTtlMillis());
     for (byte[] field : List.of(space, subject, extra)) {
@@ -44,7 +45,7 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
 
   static OutboxMessage decode(OutboxRow row) {
     ByteBuffer in = ByteBuffer.wrap(row.payload());
-    if (in.remaining() < HEADER || in.get() != VERSION) {
+    if (in.remaining() < HEADER_BYTES || in.get() != VERSION) {
       throw unreadable();
     }
     byte code = in.get();
@@ -57,13 +58,13 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
         };
     long margin = in.getLong();
     long markerTtl = in.getLong();
-    StoreKey target = StoreKey.of(field(in), field(in));
+    StoreKey target = StoreKey.of(readField(in), readField(in));
     return new OutboxMessage(
         new Invalidation(kind, row.cache(), target, margin, markerTtl),
-        code == 'C' ? field(in) : null);
+        code == 'C' ? readField(in) : null);
   }
 
-  private static byte[] field(ByteBuffer in) {
+  private static byte[] readField(ByteBuffer in) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw unreadable();

@@ -43,12 +43,12 @@ final class OutboxRelay {
   final OutboxDelivery delivery;
 
   private final OutboxStore store;
-  private final OutboxHeads heads;
+  private final NextDueRowFinder heads;
   private final Environment env;
   private final OutboxLog log;
   private final long retentionMillis;
   private final long pollNanos;
-  private final long writerMillis;
+  private final long takeoverDelayMillis;
   private final LongAdder repeated = new LongAdder();
 
   private volatile long clockOffsetMillis;
@@ -67,12 +67,12 @@ final class OutboxRelay {
       Duration pollInterval) {
     this.store = store;
     this.env = invalidator.environment();
-    this.heads = new OutboxHeads(store, env);
+    this.heads = new NextDueRowFinder(store, env);
     this.log = new OutboxLog(name, env);
     this.delivery = new OutboxDelivery(invalidator, handler, log);
     this.retentionMillis = retention.toMillis();
     this.pollNanos = pollInterval.toNanos();
-    this.writerMillis = Math.max(1_000, 2 * pollInterval.toMillis());
+    this.takeoverDelayMillis = Math.max(1_000, 2 * pollInterval.toMillis());
   }
 
   void start() throws SQLException {
@@ -95,12 +95,13 @@ final class OutboxRelay {
   private OutboxRow newRow(String cache, byte[] payload, long extraMillis) {
     long now = nowMillis();
     byte[] id = ByteBuffer.allocate(16).putLong(now).putLong(env.randomLong()).array();
-    return new OutboxRow(id, cache, payload, OutboxRow.NEW, now + writerMillis + extraMillis);
+    return new OutboxRow(
+        id, cache, payload, OutboxRow.NEW, now + takeoverDelayMillis + extraMillis);
   }
 
   /** Copies rows that have not been inserted yet, with IDs and due times that count from now. */
   List<OutboxRow> withNewDueTimes(List<OutboxRow> rows) {
-    long extraMillis = delivery.extraMillisFor(rows.size());
+    long extraMillis = delivery.extraTakeoverDelayMillis(rows.size());
     return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();
   }
 
@@ -172,7 +173,7 @@ final class OutboxRelay {
     long now = nowMillis();
     if (head.state() < OutboxRow.FINISHED) {
       long latest = backlog.latestDueAt();
-      long dueBy = latest > now + writerMillis + CLOCK_STEP_MILLIS ? latest : now;
+      long dueBy = latest > now + takeoverDelayMillis + CLOCK_STEP_MILLIS ? latest : now;
       return head.dueAt() <= dueBy ? deliver(head, dueBy) : completedFuture(false);
     }
     if (head.state() == OutboxRow.FINISHED) {
@@ -199,7 +200,7 @@ final class OutboxRelay {
     long state = head.state();
     // The latest deliveries are the ones that a failover is most likely to have lost.
     List<OutboxRow> rows = store.due(head, dueBy, state > OutboxRow.FINISHED);
-    boolean full = rows.size() == OutboxStore.BATCH;
+    boolean full = rows.size() == OutboxStore.BATCH_SIZE;
     // The claim only saves work: delivering a row twice is harmless.
     if (rows.isEmpty() || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_MILLIS) == 0) {
       return completedFuture(full);
@@ -220,7 +221,7 @@ final class OutboxRelay {
     if (!rows.isEmpty()) {
       store.delete(ids(rows), head.state());
     }
-    return rows.size() == OutboxStore.BATCH;
+    return rows.size() == OutboxStore.BATCH_SIZE;
   }
 
   private void markDelivered() throws SQLException {
@@ -229,10 +230,10 @@ final class OutboxRelay {
       byState.computeIfAbsent(receipt.state(), state -> new ArrayList<>()).add(receipt.id());
     }
     for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {
-      heads.expect(group.getKey(), nowMillis());
+      heads.trackState(group.getKey(), nowMillis());
       List<byte[]> ids = group.getValue();
-      for (int from = 0; from < ids.size(); from += OutboxStore.BATCH) {
-        List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH));
+      for (int from = 0; from < ids.size(); from += OutboxStore.BATCH_SIZE) {
+        List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH_SIZE));
         store.mark(batch, group.getKey(), nowMillis() + millisUntilDue(group.getKey()));
       }
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The committed rows of one outbox, as its relay sees them. Each method is its own transaction. */
 interface OutboxStore {
   /** The maximum number of rows that one call accepts or returns. */
-  int BATCH = 512;
+  int BATCH_SIZE = 512;
 
   /** The rows that are new or claimed. The times are 0 if there are none. */
   record Backlog(long rows, long oldestCreatedAt, long latestDueAt) {}

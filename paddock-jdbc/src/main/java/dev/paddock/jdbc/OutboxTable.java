@@ -49,7 +49,7 @@ final class OutboxTable implements OutboxStore {
     if (problem != null) {
       throw new IllegalStateException(
           "The outbox table %s is missing or unreadable. Create it with Outbox.createTable, or add %s to your migrations:%n%s"
-              .formatted(table, dialect.resource(), dialect.ddl(table)),
+              .formatted(table, dialect.ddlResourcePath(), dialect.ddl(table)),
           problem);
     }
   }
@@ -96,7 +96,7 @@ final class OutboxTable implements OutboxStore {
           statement.executeUpdate();
         } else {
           statement.addBatch();
-          if (++added % BATCH == 0 || added == rows.size()) {
+          if (++added % BATCH_SIZE == 0 || added == rows.size()) {
             statement.executeBatch();
           }
         }
@@ -106,7 +106,7 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public long nowMillis() throws SQLException {
-    return query("SELECT " + dialect.nowMillis, List.of(), row -> row.getLong(1)).get(0);
+    return query("SELECT " + dialect.nowMillisSql, List.of(), row -> row.getLong(1)).get(0);
   }
 
   @Override
@@ -129,7 +129,7 @@ final class OutboxTable implements OutboxStore {
     String sql = select + "state >= ? ORDER BY outbox_name, state, due_at LIMIT 1";
     List<OutboxRow> heads = new ArrayList<>();
     long from = OutboxRow.NEW;
-    while (heads.size() < BATCH
+    while (heads.size() < BATCH_SIZE
         && heads.addAll(query(sql, List.of(name, from), OutboxTable::mapRow))) {
       from = heads.get(heads.size() - 1).state() + 1;
     }
@@ -150,7 +150,7 @@ final class OutboxTable implements OutboxStore {
   public List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException {
     String order = "outbox_name%1$s, state%1$s, due_at%1$s".formatted(latestFirst ? " DESC" : "");
     return query(
-        select + "state = ? AND due_at BETWEEN ? AND ? ORDER BY " + order + " LIMIT " + BATCH,
+        select + "state = ? AND due_at BETWEEN ? AND ? ORDER BY " + order + " LIMIT " + BATCH_SIZE,
         List.of(name, head.state(), head.dueAt(), dueBy),
         OutboxTable::mapRow);
   }

@@ -184,13 +184,13 @@ public final class OutboxTransaction {
   }
 
   private CompletableFuture<Integer> deliver(List<OutboxRow> committed, long writer) {
-    if (committed.size() <= OutboxStore.BATCH) {
+    if (committed.size() <= OutboxStore.BATCH_SIZE) {
       return relay.delivery.deliver(committed, writer);
     }
-    List<OutboxRow> rest = committed.subList(OutboxStore.BATCH, committed.size());
+    List<OutboxRow> rest = committed.subList(OutboxStore.BATCH_SIZE, committed.size());
     return relay
         .delivery
-        .deliver(committed.subList(0, OutboxStore.BATCH), writer)
+        .deliver(committed.subList(0, OutboxStore.BATCH_SIZE), writer)
         .thenComposeAsync(
             confirmed ->
                 confirmed == 0

@@ -18,6 +18,6 @@ package dev.paddock.jdbc;
 import org.jspecify.annotations.NullMarked;
 
 /*
- * OutboxRelay delivers the rows of an OutboxTable. OutboxHeads schedules its scans, RelayStatement
- * sets the isolation level, and HandlerCalls runs custom handlers.
+ * OutboxRelay delivers the rows of an OutboxTable. NextDueRowFinder schedules its scans, RelayStatement
+ * sets the isolation level, and CustomHandlerExecutor runs custom handlers.
  */

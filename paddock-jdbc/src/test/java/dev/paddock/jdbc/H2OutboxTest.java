@@ -106,7 +106,7 @@ final class H2OutboxTest extends OutboxContract {
   @Test
   void unreadableRows_stayAndBlockNoOthers() throws SQLException {
     put("a");
-    tx.invalidateAll(cache, Collections.nCopies(OutboxStore.BATCH + 1, "damaged"));
+    tx.invalidateAll(cache, Collections.nCopies(OutboxStore.BATCH_SIZE + 1, "damaged"));
     connection.commit();
     sql("UPDATE " + table + " SET payload = X'02', due_at = 0");
     tx.invalidate(cache, "a");
@@ -114,7 +114,7 @@ final class H2OutboxTest extends OutboxContract {
     pass(2);
 
     assertThat(read("a")).isNull();
-    assertThat(outbox.state().backlog()).isEqualTo(OutboxStore.BATCH + 1);
+    assertThat(outbox.state().backlog()).isEqualTo(OutboxStore.BATCH_SIZE + 1);
   }
 
   @Test
@@ -199,7 +199,7 @@ final class H2OutboxTest extends OutboxContract {
     tx =
         start("shop", fleet.paddock().invalidator(), (name, bytes) -> handled.incrementAndGet())
             .on(connection);
-    for (int i = 0; i < 2 * OutboxStore.BATCH; i++) {
+    for (int i = 0; i < 2 * OutboxStore.BATCH_SIZE; i++) {
       tx.custom(cache, "sample", Integer.toString(i).getBytes(UTF_8));
     }
     AtomicInteger commands = new AtomicInteger();
@@ -209,7 +209,7 @@ final class H2OutboxTest extends OutboxContract {
           return RequestFate.DELIVERED;
         });
     assertThat(commit()).isTrue();
-    assertThat(handled).hasValue(2 * OutboxStore.BATCH);
+    assertThat(handled).hasValue(2 * OutboxStore.BATCH_SIZE);
     assertThat(commands).hasValueBetween(2, 6);
   }
 

@@ -25,8 +25,8 @@ final class HandlerCallsTest {
   private final Queue<Runnable> threads = new ArrayDeque<>();
 
   private final List<String> handled = new ArrayList<>();
-  private final HandlerCalls calls =
-      new HandlerCalls(
+  private final CustomHandlerExecutor calls =
+      new CustomHandlerExecutor(
           (cache, payload) -> {
             handled.add(cache);
             if (cache.equals("broken")) {
@@ -42,7 +42,7 @@ final class HandlerCallsTest {
 
   private void finishAll() {
     while (!threads.isEmpty()) {
-      assertThat(threads).hasSizeLessThanOrEqualTo(HandlerCalls.MAX_RUNNING);
+      assertThat(threads).hasSizeLessThanOrEqualTo(CustomHandlerExecutor.MAX_RUNNING);
       threads.remove().run();
     }
   }

@@ -275,7 +275,7 @@ abstract class OutboxContract {
     put("first", "last");
     InMemoryRedis.Saved snapshot = redis.save();
     tx.invalidate(cache, "first");
-    tx.invalidateAll(cache, Collections.nCopies(OutboxStore.BATCH, "hot"));
+    tx.invalidateAll(cache, Collections.nCopies(OutboxStore.BATCH_SIZE, "hot"));
     tx.invalidate(cache, "last");
     assertThat(commit()).isTrue();
     outbox.close();
@@ -289,7 +289,8 @@ abstract class OutboxContract {
 
     assertThat(read("first")).isNull();
     assertThat(read("last")).isNull();
-    assertThat(one.state().repeated() + two.state().repeated()).isEqualTo(OutboxStore.BATCH + 2);
+    assertThat(one.state().repeated() + two.state().repeated())
+        .isEqualTo(OutboxStore.BATCH_SIZE + 2);
   }
 
   @Test

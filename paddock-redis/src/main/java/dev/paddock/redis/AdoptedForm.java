@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * stop the fill of a miss.
  */
 public final class AdoptedForm {
-  private static final byte[] LEASE_START = "pdk:adopted:{".getBytes(US_ASCII);
-  private static final byte[] ANY_LEASE = "pdk:adopted:{*}:".getBytes(US_ASCII);
+  private static final byte[] LEASE_KEY_PREFIX = "pdk:adopted:{".getBytes(US_ASCII);
+  private static final byte[] LEASE_GLOB_PREFIX = "pdk:adopted:{*}:".getBytes(US_ASCII);
 
   private AdoptedForm() {}
 
@@ -110,7 +110,7 @@ public final class AdoptedForm {
    * @return a key in the same cluster slot
    */
   public static byte[] leaseKey(byte[] key) {
-    return SlotTags.tagged(LEASE_START, key);
+    return SlotTags.keyInSameSlot(LEASE_KEY_PREFIX, key);
   }
 
   /**
@@ -122,8 +122,8 @@ public final class AdoptedForm {
    * @return a glob pattern that matches only lease records of adopted values
    */
   public static byte[] leasePattern(byte[] keyPattern) {
-    return ByteBuffer.allocate(ANY_LEASE.length + keyPattern.length)
-        .put(ANY_LEASE)
+    return ByteBuffer.allocate(LEASE_GLOB_PREFIX.length + keyPattern.length)
+        .put(LEASE_GLOB_PREFIX)
         .put(keyPattern)
         .array();
   }

@@ -25,7 +25,7 @@ final class ChangeLogCalls {
    * Matches errors that mean the change log is unusable. Before Redis 7.2, an ACL error in a script
    * has no error code, so its text is matched too.
    */
-  private static final Pattern FORBIDDEN =
+  private static final Pattern LOG_UNUSABLE_ERROR =
       Pattern.compile("NOPERM|WRONGTYPE|can't run this command|ACL failure");
 
   private ChangeLogCalls() {}
@@ -47,7 +47,7 @@ final class ChangeLogCalls {
               if (error == null) {
                 result.complete(times);
               } else if (error.getCause() instanceof RedisReplyException refusal
-                  && FORBIDDEN.matcher(String.valueOf(refusal.getMessage())).find()) {
+                  && LOG_UNUSABLE_ERROR.matcher(String.valueOf(refusal.getMessage())).find()) {
                 result.complete(List.of());
               } else {
                 result.completeExceptionally(error);

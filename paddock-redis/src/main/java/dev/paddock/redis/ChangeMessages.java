@@ -21,15 +21,15 @@ import java.util.function.Function;
 final class ChangeMessages implements Consumer<byte[]> {
   private static final int TIMESTAMP_DIGITS = 16;
 
-  private final byte[] space;
+  private final byte[] cachePrefix;
   private final ChangeListener listener;
   private final Function<StoreKey, CompletionStage<Long>> readBarrier;
 
   ChangeMessages(
-      byte[] space,
+      byte[] cachePrefix,
       ChangeListener listener,
       Function<StoreKey, CompletionStage<Long>> readBarrier) {
-    this.space = space;
+    this.cachePrefix = cachePrefix;
     this.listener = listener;
     this.readBarrier = readBarrier;
   }
@@ -49,7 +49,7 @@ final class ChangeMessages implements Consumer<byte[]> {
       listener.missed();
     } else {
       int label = 1 + TIMESTAMP_DIGITS;
-      confirm(new String(message, label, message.length - label, UTF_8), barrier);
+      verifyInvalidation(new String(message, label, message.length - label, UTF_8), barrier);
     }
   }
 
@@ -58,8 +58,9 @@ final class ChangeMessages implements Consumer<byte[]> {
    * another database on the same server. If the read fails, the invalidation is applied anyway,
    * which at worst causes reloads.
    */
-  private void confirm(String label, long barrier) {
-    StoreKey key = BarrierRequest.keyOf(space, label.startsWith("t") ? label.substring(1) : null);
+  private void verifyInvalidation(String label, long barrier) {
+    StoreKey key =
+        BarrierRequest.keyOf(cachePrefix, label.startsWith("t") ? label.substring(1) : null);
     readBarrier
         .apply(key)
         .whenComplete(

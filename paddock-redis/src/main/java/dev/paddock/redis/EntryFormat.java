@@ -69,7 +69,7 @@ final class EntryFormat {
    */
   static byte[] encode(StoredEntry entry) {
     byte[] payload = entry.payload();
-    byte[] extension = extension(entry.tags());
+    byte[] extension = encodeTags(entry.tags());
     List<Long> versions = entry.markerVersions();
     int header =
         FIXED_HEADER_BYTES
@@ -97,7 +97,7 @@ final class EntryFormat {
     return bytes;
   }
 
-  private static byte[] extension(List<String> tags) {
+  private static byte[] encodeTags(List<String> tags) {
     if (tags.isEmpty()) {
       return NOTHING;
     }
@@ -119,7 +119,7 @@ final class EntryFormat {
     return all.toByteArray();
   }
 
-  private static List<String> tags(byte[] bytes, int end) {
+  private static List<String> parseTags(byte[] bytes, int end) {
     long count =
         end - FIXED_HEADER_BYTES < TAG_COUNT_DIGITS
             ? MALFORMED
@@ -220,7 +220,7 @@ final class EntryFormat {
     if (kind == 'N' && length < bytes.length) {
       return new ReadReply.Unreadable("a negative entry with a payload");
     }
-    List<String> tags = tagged == 'T' ? tags(bytes, (int) length) : List.of();
+    List<String> tags = tagged == 'T' ? parseTags(bytes, (int) length) : List.of();
     StoredEntry entry =
         new StoredEntry(
             kind == 'N',
@@ -264,7 +264,7 @@ final class EntryFormat {
   }
 
   /** Parses only the header, for tools. Returns null if Paddock did not write the value. */
-  static StoredForm.@Nullable ValueHead head(byte[] bytes) {
+  static StoredForm.@Nullable ValueHead parseHeader(byte[] bytes) {
     if (bytes.length < FIXED_HEADER_BYTES
         || bytes[0] != 'P'
         || bytes[1] != 'D'

@@ -12,8 +12,8 @@ final class Failures {
   private static final int MAX_KEY_LENGTH = 100;
 
   /** Codes with which a server refuses a command before it does anything. */
-  private static final Pattern REFUSED =
-      code(
+  private static final Pattern REJECTION_CODES =
+      errorCodePattern(
           "NOSCRIPT|READONLY|LOADING|NOPERM|WRONGTYPE|OOM|MISCONF|NOREPLICAS|MOVED|ASK|TRYAGAIN"
               + "|CLUSTERDOWN|CROSSSLOT|MASTERDOWN|NOAUTH|WRONGPASS|BUSY");
 
@@ -22,18 +22,19 @@ final class Failures {
    * nothing yet, and otherwise with PARTIAL. The error code alone does not show this, because an
    * ACL may allow one write and reject the next.
    */
-  private static final Pattern UNDONE = code("UNDONE");
+  private static final Pattern UNDONE = errorCodePattern("UNDONE");
 
-  private static final Pattern PARTIAL = code("PARTIAL");
-  private static final Pattern MARK = Pattern.compile("(?<![A-Za-z0-9_])(?:UNDONE|PARTIAL) ");
-  private static final Pattern READ_ONLY = code("READONLY");
-  private static final Pattern NO_SCRIPT = code("NOSCRIPT");
-  private static final Pattern WRONG_TYPE = code("WRONGTYPE");
-  private static final Pattern NO_PERMISSION = code("NOPERM");
+  private static final Pattern PARTIAL = errorCodePattern("PARTIAL");
+  private static final Pattern WRITE_STATUS_PREFIX =
+      Pattern.compile("(?<![A-Za-z0-9_])(?:UNDONE|PARTIAL) ");
+  private static final Pattern READ_ONLY = errorCodePattern("READONLY");
+  private static final Pattern NO_SCRIPT = errorCodePattern("NOSCRIPT");
+  private static final Pattern WRONG_TYPE = errorCodePattern("WRONGTYPE");
+  private static final Pattern NO_PERMISSION = errorCodePattern("NOPERM");
 
   private Failures() {}
 
-  private static Pattern code(String codes) {
+  private static Pattern errorCodePattern(String codes) {
     return Pattern.compile("(?<![A-Za-z0-9_])(?:" + codes + ")(?![A-Za-z0-9_])");
   }
 
@@ -60,7 +61,7 @@ final class Failures {
               + " of "
               + abbreviate(key)
               + ": the server answered "
-              + withoutMark(message)
+              + stripWriteStatus(message)
               + (READ_ONLY.matcher(message).find()
                   ? "; it is a replica: connect to the primary, directly or through Sentinel"
                   : ""),
@@ -71,15 +72,15 @@ final class Failures {
   }
 
   /** Strips the UNDONE or PARTIAL prefix, and the second ERR that Redis may have added. */
-  private static String withoutMark(String message) {
-    return MARK.matcher(message).replaceFirst("").replaceFirst("^ERR ERR ", "ERR ");
+  private static String stripWriteStatus(String message) {
+    return WRITE_STATUS_PREFIX.matcher(message).replaceFirst("").replaceFirst("^ERR ERR ", "ERR ");
   }
 
   private static boolean mayHaveHappened(String message) {
     if (PARTIAL.matcher(message).find()) {
       return true;
     }
-    return !UNDONE.matcher(message).find() && !REFUSED.matcher(message).find();
+    return !UNDONE.matcher(message).find() && !REJECTION_CODES.matcher(message).find();
   }
 
   static StoreException openFailure(Throwable error) {
@@ -88,7 +89,7 @@ final class Failures {
     }
     String why =
         error instanceof RedisReplyException
-            ? ": the server answered " + withoutMark(text(error))
+            ? ": the server answered " + stripWriteStatus(text(error))
             : "";
     return new StoreException("the Redis store can't be opened" + why, error, false);
   }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class FencedWrite {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "FENCED_WRITE");
   private static final byte[] NOTHING = {};
-  private static final String NOBODY = "-";
+  private static final String NO_LEASE_ID = "-";
 
   private final byte[][] keys;
   private final byte[][] args;
@@ -132,7 +132,7 @@ public final class FencedWrite {
    * @throws IllegalArgumentException if it is less than 1
    */
   public static FencedWrite raiseFloor(byte[] key, long floor) {
-    return new FencedWrite(key, floor, NOBODY, "FLOOR", NOTHING, 0);
+    return new FencedWrite(key, floor, NO_LEASE_ID, "FLOOR", NOTHING, 0);
   }
 
   /** Returns a copy of the script, for {@code EVAL}. */

@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
 record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean leased) {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
 
-  CompletionStage<KeyPage> step(@Nullable String cursor) {
+  CompletionStage<KeyPage> nextPage(@Nullable String cursor) {
     if (cursor != null) {
       int space = cursor.indexOf(' ');
-      return step(Integer.parseInt(cursor, 0, space, 10), cursor.substring(space + 1));
+      return nextPage(Integer.parseInt(cursor, 0, space, 10), cursor.substring(space + 1));
     }
     return new ServerGenerations(transport, scripts, ValueForm.ADOPTED)
-        .knowsServers(keyIn(0))
+        .knowsTopology(routingKeyFor(0))
         .thenCompose(
             known -> {
               if (!known) {
@@ -40,11 +40,11 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
                     null,
                     false);
               }
-              return step(0, "0");
+              return nextPage(0, "0");
             });
   }
 
-  private CompletionStage<KeyPage> step(int slot, String cursor) {
+  private CompletionStage<KeyPage> nextPage(int slot, String cursor) {
     byte[] values = ValueForm.ADOPTED.valueKey(pattern);
     byte[][] args = {
       bytes(cursor),
@@ -53,7 +53,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
       bytes("COUNT"),
       bytes("1000")
     };
-    return send(keyIn(slot), args)
+    return send(routingKeyFor(slot), args)
         .handle(
             (reply, error) -> {
               if (error != null) {
@@ -65,7 +65,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
               String next = new String(reply.get(0), ISO_8859_1);
               return new KeyPage(
                   reply.stream().skip(1).map(key -> leased ? valueKey(key) : key).toList(),
-                  next.equals("0") ? nextServer(slot) : slot + " " + next);
+                  next.equals("0") ? nextServerCursor(slot) : slot + " " + next);
             });
   }
 
@@ -87,14 +87,14 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
   }
 
   /** Returns a dummy key in the slot, named like a lease record so that the ACL permits it. */
-  private byte[] keyIn(int slot) {
+  private byte[] routingKeyFor(int slot) {
     byte[] tag = SlotTags.tag(slot);
     byte[] lease = AdoptedForm.leaseKey(tag);
     byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
     return StoreKey.of(prefix, ValueForm.ADOPTED.valueKey(pattern)).bytes();
   }
 
-  private @Nullable String nextServer(int done) {
+  private @Nullable String nextServerCursor(int done) {
     Set<Object> servers = new HashSet<>();
     for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
       if (servers.add(transport.nodeOf(SlotTags.tag(slot))) && slot > done) {

@@ -124,7 +124,7 @@ final class LeaseQueue implements HintSubscription {
   private void startTimer() {
     if (timer == NO_TIMER) {
       try {
-        timer = environment.schedule(this::tick, wakeUpNanos - environment.nanoTime());
+        timer = environment.schedule(this::onTimer, wakeUpNanos - environment.nanoTime());
       } catch (RejectedExecutionException e) {
         // The timer is shut down, so no waiters are left.
         wakeUpPending = false;
@@ -132,7 +132,7 @@ final class LeaseQueue implements HintSubscription {
     }
   }
 
-  private void tick() {
+  private void onTimer() {
     lock.lock();
     try {
       timer = NO_TIMER;

@@ -33,7 +33,8 @@ final class LeaseReplies {
    * Decodes a reply and reports its server time to the clock. The reply to a release contains no
    * time.
    */
-  static <T> T decode(@Nullable List<byte[]> reply, Replies.Clock clock, Decoder<T> decoder)
+  static <T> T decode(
+      @Nullable List<byte[]> reply, Replies.ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {
     if (reply == null || reply.isEmpty()) {
       throw new MalformedReply("it is too short");
@@ -83,11 +84,11 @@ final class LeaseReplies {
   }
 
   /** Whether a server still had the owner's lease, and if so its token. */
-  record Copy(boolean kept, long token) {}
+  record TtlUpdate(boolean kept, long token) {}
 
-  static Copy expiry(List<byte[]> reply) throws MalformedReply {
+  static TtlUpdate expiry(List<byte[]> reply) throws MalformedReply {
     requireLength(reply, EXPIRY_FIELDS);
-    return new Copy(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
+    return new TtlUpdate(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
   }
 
   /** The state of a lock on one server. The owner is null if the lock is free. */

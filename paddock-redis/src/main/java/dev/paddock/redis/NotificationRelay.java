@@ -49,12 +49,12 @@ final class NotificationRelay {
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
-                failed(channel, Completions.unwrapAll(error));
+                onPublishFailure(channel, Completions.unwrapAll(error));
               }
             });
   }
 
-  private void failed(byte[] channel, Throwable error) {
+  private void onPublishFailure(byte[] channel, Throwable error) {
     boolean first =
         error instanceof RedisReplyException reply
             && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER

@@ -42,13 +42,13 @@ final class PermitMessages {
     }
     return new byte[][] {
       report.toString().getBytes(US_ASCII),
-      ScriptArguments.unpadded(request.knownProcesses()),
-      ScriptArguments.unpadded(request.membershipMillis()),
+      ScriptArguments.unpaddedDecimal(request.knownProcesses()),
+      ScriptArguments.unpaddedDecimal(request.membershipMillis()),
       channels
     };
   }
 
-  static PermitReply reply(@Nullable List<byte[]> reply, Replies.Clock clock)
+  static PermitReply reply(@Nullable List<byte[]> reply, Replies.ServerTimeListener clock)
       throws Replies.MalformedReply {
     return Replies.decode(reply, clock, (status, rest) -> parse(requireNonNull(reply).get(0)));
   }

@@ -10,7 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
@@ -261,10 +261,10 @@ public final class RedisFillStore implements FillStore {
     StoreKey key = request.key();
     StoredEntry seen = request.seen();
     byte[][] args = {
-      ScriptArguments.grant(request.owner(), request.newEpoch(), 1),
+      ScriptArguments.leaseIdentity(request.owner(), request.newEpoch(), 1),
       ScriptArguments.millis(request.leaseMillis()),
-      ScriptArguments.unpadded(request.graceMillis()),
-      notAfter(key, validForMillis),
+      ScriptArguments.unpaddedDecimal(request.graceMillis()),
+      serverDeadline(key, validForMillis),
       request.mode().name().getBytes(US_ASCII),
       request.degraded() ? YES : NO,
       seen == null ? NOTHING : form.identity(seen),
@@ -302,9 +302,9 @@ public final class RedisFillStore implements FillStore {
     // An expired negative entry is the engine's request to delete the adopted value.
     boolean delete = form == ValueForm.ADOPTED && entry.negative() && entry.softExpiryMillis() == 0;
     byte[][] args = {
-      ScriptArguments.grant(request.owner(), entry.epoch(), entry.seq()),
+      ScriptArguments.leaseIdentity(request.owner(), entry.epoch(), entry.seq()),
       delete ? NOTHING : form.encode(entry),
-      delete ? DELETE : ScriptArguments.unpadded(form.ttlMillis(entry, request.ttlMillis())),
+      delete ? DELETE : ScriptArguments.unpaddedDecimal(form.ttlMillis(entry, request.ttlMillis())),
       publishMode
     };
     if (form == ValueForm.ADOPTED && request.receipt() != FillRequest.Receipt.NONE) {
@@ -335,8 +335,8 @@ public final class RedisFillStore implements FillStore {
       CompletableFuture<PutOutcome> result) {
     byte[][] args = {
       bytes,
-      ScriptArguments.unpadded(ttlMillis),
-      notAfter(key, validForMillis),
+      ScriptArguments.unpaddedDecimal(ttlMillis),
+      serverDeadline(key, validForMillis),
       publishMode,
       changeChannel(key.space())
     };
@@ -373,10 +373,10 @@ public final class RedisFillStore implements FillStore {
     byte[][] args = {
       mode, ScriptArguments.millis(holdOffMillis), publishMode, changeChannel(key.space())
     };
-    return done(call(Script.INVALIDATE, operation, key, args, Replies::done));
+    return discardResult(call(Script.INVALIDATE, operation, key, args, Replies::done));
   }
 
-  private static CompletionStage<Void> done(CompletionStage<Boolean> reply) {
+  private static CompletionStage<Void> discardResult(CompletionStage<Boolean> reply) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     reply.whenComplete(
         (done, error) -> {
@@ -412,7 +412,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
     if (closed.get() || form == ValueForm.ADOPTED) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
     return transport.subscribeToAll(
         changeChannel(space),
@@ -428,7 +428,7 @@ public final class RedisFillStore implements FillStore {
       // Skip the probe script, because the ACL may allow only the application's own keys.
       return FillStore.super.probe(key);
     }
-    return done(call(Script.PROBE, key, new byte[0][], Replies::done));
+    return discardResult(call(Script.PROBE, key, new byte[0][], Replies::done));
   }
 
   @Override
@@ -507,7 +507,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
     if (closed.get()) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
     return transport.subscribe(
         form.leaseKey(form.valueKey(key)),
@@ -529,7 +529,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
     return form == ValueForm.ADOPTED
-        ? new KeyScan(transport, scripts, pattern, leased).step(cursor)
+        ? new KeyScan(transport, scripts, pattern, leased).nextPage(cursor)
         : FillStore.super.scan(pattern, leased, cursor);
   }
 
@@ -551,7 +551,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public HintSubscription watchPermits(StoreKey key, String process, PermitListener listener) {
     return closed.get()
-        ? NoHints.INSTANCE
+        ? NoOpSubscription.INSTANCE
         : transport.subscribe(
             key.bytes(), message -> PermitMessages.deliver(message, process, listener));
   }
@@ -579,7 +579,7 @@ public final class RedisFillStore implements FillStore {
     }
   }
 
-  private byte[] notAfter(StoreKey key, long validForMillis) {
+  private byte[] serverDeadline(StoreKey key, long validForMillis) {
     return ScriptArguments.millis(
         clocks.nowMillis(form.valueKey(key))
             + Math.min(validForMillis, ScriptArguments.MILLIS_MAX));
@@ -607,6 +607,6 @@ public final class RedisFillStore implements FillStore {
         key,
         keys,
         args,
-        (reply, clock) -> Replies.decode(scripts.withoutNotification(reply), clock, decoder));
+        (reply, clock) -> Replies.decode(scripts.relayNotification(reply), clock, decoder));
   }
 }

@@ -11,7 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExpiry;
@@ -70,7 +70,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final String queueEntry;
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final int requiredAcks;
-  private final long ackMillis;
+  private final long ackTimeoutMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
@@ -86,9 +86,9 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       Environment environment,
       ServerClocks clocks,
       int requiredAcks,
-      long ackMillis) {
+      long ackTimeoutMillis) {
     this.requiredAcks = requiredAcks;
-    this.ackMillis = ackMillis;
+    this.ackTimeoutMillis = ackTimeoutMillis;
     this.transport = transport;
     this.environment = environment;
     this.clocks = clocks;
@@ -213,7 +213,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[] key = LeaseKeys.of(name)[0];
     CompletionStage<Long> acknowledging;
     try {
-      acknowledging = replicas.awaitReplicas(requiredAcks, ackMillis);
+      acknowledging = replicas.awaitReplicas(requiredAcks, ackTimeoutMillis);
     } catch (RuntimeException e) {
       acknowledging = CompletableFuture.failedFuture(e);
     }
@@ -236,7 +236,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                             ? count + " of " + requiredAcks + " replicas acknowledged it"
                             : "the connection was lost before replicas could acknowledge it")
                         + " within "
-                        + ackMillis
+                        + ackTimeoutMillis
                         + " ms",
                     null,
                     true));
@@ -274,7 +274,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[][] keys = LeaseKeys.of(request.name());
     byte[][] args = {
       request.owner().getBytes(US_ASCII),
-      ScriptArguments.unpadded(request.leaseMillis()),
+      ScriptArguments.unpaddedDecimal(request.leaseMillis()),
       ScriptArguments.millis(
           clocks.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
       request.waiting().name().getBytes(US_ASCII),
@@ -300,7 +300,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     CompletionStage<LeaseReply> sent =
         request.predecessor().isEmpty()
             ? command.get()
-            : LeaseResends.send(
+            : ResentReleaseGuard.send(
                 transport, keys[0], request.name(), command, LeaseReply::handedOver);
     sent.thenCompose(
             reply ->
@@ -355,17 +355,20 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     byte[][] args = {owner.getBytes(US_ASCII), publishMode};
-    return end(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::release);
+    return endLease(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::release);
   }
 
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     ScriptArguments.requireAtLeast(1, millis, "millis");
-    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.unpadded(millis), publishMode};
-    return end(LeaseScript.LEASE_EXPIRE, name, args, reply -> LeaseReplies.expiry(reply).kept());
+    byte[][] args = {
+      owner.getBytes(US_ASCII), ScriptArguments.unpaddedDecimal(millis), publishMode
+    };
+    return endLease(
+        LeaseScript.LEASE_EXPIRE, name, args, reply -> LeaseReplies.expiry(reply).kept());
   }
 
-  private CompletionStage<Boolean> end(
+  private CompletionStage<Boolean> endLease(
       LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> found) {
     byte[][] keys = LeaseKeys.leaseOnly(name);
     Supplier<CompletionStage<Boolean>> command =
@@ -373,14 +376,14 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     // Skip the reconnect check if this store has never requested a lease, as in a tool that only
     // releases. Its first connection to a cluster node would look like a reconnect.
     return hasRequestedLease
-        ? LeaseResends.send(transport, keys[0], name, command, Boolean::booleanValue)
+        ? ResentReleaseGuard.send(transport, keys[0], name, command, Boolean::booleanValue)
         : command.get();
   }
 
   @Override
   public HintSubscription subscribe(String name, Runnable onHint) {
     if (closed.get()) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
     LeaseQueue queue =
         new LeaseQueue(

@@ -78,11 +78,12 @@ final class RedisMarkerStore implements MarkerStore {
         "READ_MARKER",
         BarrierRequest.keyOf(space, null),
         (status, rest) ->
-            log(Replies.marker(status, rest), from, new String(rest.remainder(), ISO_8859_1)),
+            parseTagLog(
+                Replies.marker(status, rest), from, new String(rest.remainder(), ISO_8859_1)),
         Digits.decimal(from, 10));
   }
 
-  private static TagLog log(Marker marker, long from, String entries) {
+  private static TagLog parseTagLog(Marker marker, long from, String entries) {
     // Detect a log that Redis has evicted: it is either too short, or a later append has padded it
     // with zero bytes.
     boolean complete =

@@ -9,7 +9,7 @@ public final class RedisReplyException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /** In an "unknown command" error, this text precedes the arguments, which are user data. */
-  private static final String ARGUMENTS = ", with args beginning with";
+  private static final String ARGUMENTS_PREFIX = ", with args beginning with";
 
   /**
    * Creates an exception with the server's message. The arguments that an "unknown command" error
@@ -22,7 +22,7 @@ public final class RedisReplyException extends RuntimeException {
   }
 
   private static String withoutArguments(String message) {
-    int at = message.indexOf(ARGUMENTS);
+    int at = message.indexOf(ARGUMENTS_PREFIX);
     return at < 0 ? message : message.substring(0, at);
   }
 }

@@ -62,7 +62,7 @@ final class RedlockAcquire {
   private final byte[] bucket;
   private final String subject;
   private final long startNanos;
-  private final Serial serial = new Serial(RedlockGroup::taskFailed);
+  private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
   private final CompletableFuture<LeaseReply> result = new CompletableFuture<>();
 
   private final @Nullable Vote[] votes;
@@ -71,8 +71,8 @@ final class RedlockAcquire {
   private final @Nullable Commit[] commits;
   private final boolean[] commitAnswered;
   private final @Nullable StoreException[] commitFailures;
-  private @Nullable Round<Vote> voteRound;
-  private @Nullable Round<Commit> commitRound;
+  private @Nullable RedlockRound<Vote> voteRound;
+  private @Nullable RedlockRound<Commit> commitRound;
   private long commitDeadlineNanos;
   private long commitToken;
   private long lastVoteNanos;
@@ -100,20 +100,20 @@ final class RedlockAcquire {
   static CompletionStage<LeaseReply> start(
       RedlockGroup group, RedlockMonitor monitor, RedlockCleanup cleanup, LeaseRequest request) {
     RedlockAcquire attempt = new RedlockAcquire(group, monitor, cleanup, request);
-    attempt.serial.execute(attempt::vote);
+    attempt.serial.execute(attempt::startVoteRound);
     return attempt.result;
   }
 
-  private void vote() {
-    Round<Vote> round =
-        new Round<>(
+  private void startVoteRound() {
+    RedlockRound<Vote> round =
+        new RedlockRound<>(
             serial,
             group.environment(),
             group.servers(),
             group.size(),
             group.timeoutNanos(),
             this::requestVote,
-            new Round.Listener<>() {
+            new RedlockRound.Listener<>() {
               @Override
               public void onResult(
                   RedlockServer server, @Nullable Vote vote, @Nullable StoreException error) {
@@ -144,16 +144,16 @@ final class RedlockAcquire {
       RedlockServer server, long validForMillis, boolean mayRetry, CompletableFuture<Vote> result) {
     byte[][] args = {
       RedlockGroup.ascii(request.owner()),
-      ScriptArguments.unpadded(request.leaseMillis()),
+      ScriptArguments.unpaddedDecimal(request.leaseMillis()),
       ScriptArguments.millis(
           server.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
       RedlockGroup.ascii(request.waiting().name()),
       bucket,
-      group.fingerprint(),
+      group.configFingerprint(),
       request.holder().getBytes(UTF_8)
     };
     server
-        .vote(
+        .callIfEligible(
             RedlockScript.REDLOCK_ACQUIRE.text(),
             "ACQUIRE",
             subject,
@@ -252,7 +252,7 @@ final class RedlockAcquire {
       } else if (grants + held + open < group.majority()) {
         fail("too few servers voted");
       } else if (open == 0) {
-        split();
+        resolveSplitVote();
       }
     }
   }
@@ -283,20 +283,20 @@ final class RedlockAcquire {
       RedlockGroup.ascii(request.owner()),
       RedlockGroup.ascii(Long.toString(token)),
       bucket,
-      group.fingerprint()
+      group.configFingerprint()
     };
     if (commitRound != null) {
       commitRound.end();
     }
-    Round<Commit> round =
-        new Round<>(
+    RedlockRound<Commit> round =
+        new RedlockRound<>(
             serial,
             group.environment(),
             asked,
             group.size(),
             commitDeadlineNanos - group.environment().nanoTime(),
             server ->
-                server.vote(
+                server.callIfEligible(
                     RedlockScript.REDLOCK_COMMIT.text(),
                     "COMMIT",
                     subject,
@@ -357,7 +357,7 @@ final class RedlockAcquire {
     }
   }
 
-  private void end() {
+  private void endRounds() {
     finished = true;
     if (voteRound != null) {
       voteRound.end();
@@ -369,7 +369,7 @@ final class RedlockAcquire {
 
   private void grant(long token) {
     granted = true;
-    end();
+    endRounds();
     result.complete(
         new LeaseReply(
             LeaseReply.Status.GRANTED, token, RedisLeaseStore.validMillis(request.leaseMillis())));
@@ -380,9 +380,9 @@ final class RedlockAcquire {
     result.complete(heldReply());
   }
 
-  private void split() {
-    end();
-    List<RedlockServer> unsure = possibleHolders();
+  private void resolveSplitVote() {
+    endRounds();
+    List<RedlockServer> unsure = serversThatMayHoldLease();
     unsure.removeIf(server -> isGranted(server.index()));
     cleanup.release(unsure, request.name(), request.owner(), request.leaseMillis());
     LeaseReply held = heldReply();
@@ -450,13 +450,13 @@ final class RedlockAcquire {
 
   /** Releases the lease on every server that may hold it. Returns false if there is none. */
   private boolean releaseVotes() {
-    end();
-    List<RedlockServer> mayHold = possibleHolders();
+    endRounds();
+    List<RedlockServer> mayHold = serversThatMayHoldLease();
     cleanup.release(mayHold, request.name(), request.owner(), request.leaseMillis());
     return !mayHold.isEmpty();
   }
 
-  private List<RedlockServer> possibleHolders() {
+  private List<RedlockServer> serversThatMayHoldLease() {
     List<RedlockServer> mayHold = new ArrayList<>();
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];

@@ -8,7 +8,7 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.RedlockReplies.Counters;
-import dev.paddock.redis.RedlockReplies.Readmit;
+import dev.paddock.redis.RedlockReplies.ReadmitReply;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
 import dev.paddock.redis.RedlockReplies.VotingStatus;
 import java.time.Duration;
@@ -51,7 +51,7 @@ final class RedlockBootstrapper {
     boolean strict = reason == RedlockBootstrap.NEW_SERVERS;
     onSuccess(
         new RedlockStartup(group, timeout, strict, true).start(),
-        servers -> collectCounters(servers, this::decide));
+        servers -> collectCounters(servers, this::bootstrapIfNeeded));
     return result;
   }
 
@@ -71,15 +71,15 @@ final class RedlockBootstrapper {
   }
 
   /** Sends a request to several servers. The result omits those that fail or time out. */
-  private <T> CompletionStage<Map<RedlockServer, T>> ask(
+  private <T> CompletionStage<Map<RedlockServer, T>> sendToAll(
       List<RedlockServer> servers, Function<RedlockServer, CompletionStage<T>> question) {
     CompletableFuture<Map<RedlockServer, T>> all = new CompletableFuture<>();
     // Sorted by server, so that the commands that follow are deterministic.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
     int[] answers = new int[1];
-    Serial serial = new Serial(RedlockGroup::taskFailed);
-    Round<T> round =
-        new Round<>(
+    Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    RedlockRound<T> round =
+        new RedlockRound<>(
             serial,
             group.environment(),
             servers,
@@ -103,7 +103,7 @@ final class RedlockBootstrapper {
   private void collectCounters(
       List<RedlockServer> servers, Consumer<Map<RedlockServer, Counters>> then) {
     onSuccess(
-        ask(servers, group::counters),
+        sendToAll(servers, group::counters),
         all -> {
           if (all.size() < group.majority()) {
             throw failure("only " + all.size() + " of " + group.size() + " servers answered");
@@ -119,7 +119,7 @@ final class RedlockBootstrapper {
         true);
   }
 
-  private void decide(Map<RedlockServer, Counters> all) {
+  private void bootstrapIfNeeded(Map<RedlockServer, Counters> all) {
     long voting = count(all, VotingStatus.VOTING);
     if (voting >= group.majority()) {
       result.complete((int) voting);
@@ -127,7 +127,7 @@ final class RedlockBootstrapper {
     }
     List<RedlockServer> servers = List.copyOf(all.keySet());
     if (reason == RedlockBootstrap.MEMORY_LOST) {
-      waitForLeases(servers);
+      waitForLeasesToExpire(servers);
       return;
     }
     if (all.size() < group.size()) {
@@ -153,15 +153,16 @@ final class RedlockBootstrapper {
     return all.values().stream().filter(each -> each.votingStatus() == votingStatus).count();
   }
 
-  private void waitForLeases(List<RedlockServer> servers) {
+  private void waitForLeasesToExpire(List<RedlockServer> servers) {
     onSuccess(
-        ask(servers, server -> group.readmit(server, RedlockGroup.ascii("FOUND_ASK"), new byte[0])),
+        sendToAll(
+            servers, server -> group.readmit(server, RedlockGroup.ascii("FOUND_ASK"), new byte[0])),
         asked -> {
           if (asked.size() < group.majority()) {
             throw failure("only " + asked.size() + " of " + group.size() + " servers answered");
           }
           long wait = 0;
-          for (Readmit each : asked.values()) {
+          for (ReadmitReply each : asked.values()) {
             wait =
                 Math.max(
                     wait,
@@ -171,7 +172,7 @@ final class RedlockBootstrapper {
           }
           List<RedlockServer> left = List.copyOf(asked.keySet());
           if (wait > 0) {
-            schedule(() -> waitForLeases(left), Math.min(wait + 1, MAX_POLL_MILLIS));
+            schedule(() -> waitForLeasesToExpire(left), Math.min(wait + 1, MAX_POLL_MILLIS));
           } else {
             collectCounters(left, all -> enableVoting(left, all, "FOUND"));
           }
@@ -196,18 +197,19 @@ final class RedlockBootstrapper {
       counters.merge(Integer.toString(bucket), (latest + 1) * 1000, Math::max);
     }
     onSuccess(
-        ask(
+        sendToAll(
             servers,
             server -> {
               Counters own = all.get(server);
               return group.readmit(
-                  server, RedlockMonitor.arguments(what, own == null ? "" : own.runId(), counters));
+                  server,
+                  RedlockMonitor.readmitArguments(what, own == null ? "" : own.runId(), counters));
             }),
         replies -> {
           List<String> others = new ArrayList<>();
           int voting = 0;
           for (RedlockServer server : group.servers()) {
-            @Nullable Readmit answer = replies.get(server);
+            @Nullable ReadmitReply answer = replies.get(server);
             if (answer != null && answer.status() == ReadmitStatus.VOTING) {
               voting++;
             } else {

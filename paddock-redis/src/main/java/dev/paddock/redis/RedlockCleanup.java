@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class RedlockCleanup {
   private static final int PENDING_MAX = 256;
-  private static final long PAUSE_MILLIS = 50;
-  private static final long PAUSE_MILLIS_MAX = 1_000;
+  private static final long MIN_BACKOFF_MILLIS = 50;
+  private static final long MAX_BACKOFF_MILLIS = 1_000;
 
   private final RedlockGroup group;
   // The deadline of each pending release. Repeated requests share one retry loop.
@@ -67,8 +67,8 @@ final class RedlockCleanup {
                 pending.remove(leftover);
                 return;
               }
-              long base = Math.max(PAUSE_MILLIS, pauseMillis);
-              long next = Math.min(PAUSE_MILLIS_MAX, base + (long) (base * group.randomUnit()));
+              long base = Math.max(MIN_BACKOFF_MILLIS, pauseMillis);
+              long next = Math.min(MAX_BACKOFF_MILLIS, base + (long) (base * group.randomUnit()));
               if (group.schedule(() -> release(leftover, next), TimeUnit.MILLISECONDS.toNanos(next))
                   == null) {
                 pending.remove(leftover);

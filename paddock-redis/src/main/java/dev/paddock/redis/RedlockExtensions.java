@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
-import dev.paddock.redis.LeaseReplies.Copy;
+import dev.paddock.redis.LeaseReplies.TtlUpdate;
 import dev.paddock.spi.LeaseExtension;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ final class RedlockExtensions {
   private final RedlockGroup group;
 
   /** The latest extension of each owner, until all servers have answered or the owner releases. */
-  private final Map<String, Extension> restoring = new ConcurrentHashMap<>();
+  private final Map<String, Extension> extensionsByOwner = new ConcurrentHashMap<>();
 
   private volatile String holder = "";
 
@@ -37,26 +37,27 @@ final class RedlockExtensions {
   }
 
   /** Sets the holder description for restored leases. All leases of this store share it. */
-  void label(String label) {
+  void setHolder(String label) {
     holder = label;
   }
 
   CompletionStage<LeaseExtension> extend(String name, String owner, long token, long leaseMillis) {
     byte[][] keys = RedlockKeys.of(name);
     byte[][] args = {
-      RedlockGroup.ascii(owner), ScriptArguments.millis(leaseMillis), group.fingerprint()
+      RedlockGroup.ascii(owner), ScriptArguments.millis(leaseMillis), group.configFingerprint()
     };
     return new Extension("EXTEND", name, owner, leaseMillis)
         .start(
             server ->
-                server.vote(
+                server.callIfEligible(
                     RedlockScript.REDLOCK_EXTEND.text(),
                     "EXTEND",
                     "the lease " + name + " on " + server,
                     keys,
                     args,
                     reply ->
-                        new Copy(LeaseReplies.extension(reply, leaseMillis).extended(), token)))
+                        new TtlUpdate(
+                            LeaseReplies.extension(reply, leaseMillis).extended(), token)))
         .thenApply(
             kept ->
                 kept
@@ -73,37 +74,37 @@ final class RedlockExtensions {
     return new Extension("RELEASE", name, owner, millis)
         .start(
             server ->
-                LeaseResends.send(
+                ResentReleaseGuard.send(
                     server.transport(),
                     keys[0],
                     name,
                     () ->
-                        server.vote(
+                        server.callIfEligible(
                             RedlockScript.REDLOCK_EXPIRE.text(),
                             "RELEASE",
                             "the lease " + name + " on " + server,
                             keys,
                             new byte[][] {
                               RedlockGroup.ascii(owner),
-                              ScriptArguments.unpadded(millis),
+                              ScriptArguments.unpaddedDecimal(millis),
                               server.publishMode(),
-                              group.fingerprint()
+                              group.configFingerprint()
                             },
                             LeaseReplies::expiry),
-                    Copy::kept));
+                    TtlUpdate::kept));
   }
 
   void stopRestoring(String owner) {
-    restoring.remove(owner);
+    extensionsByOwner.remove(owner);
   }
 
   /** One attempt to set the TTL on a majority. The lease is lost only if a majority lacks it. */
-  private final class Extension implements Round.Listener<Copy> {
+  private final class Extension implements RedlockRound.Listener<TtlUpdate> {
     private final String operation;
     private final String name;
     private final String owner;
     private final long leaseMillis;
-    private final Serial serial = new Serial(RedlockGroup::taskFailed);
+    private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final List<String> failures = new ArrayList<>();
     private final List<RedlockServer> serversToRestore = new ArrayList<>();
@@ -120,10 +121,10 @@ final class RedlockExtensions {
       this.leaseMillis = leaseMillis;
     }
 
-    CompletionStage<Boolean> start(Function<RedlockServer, CompletionStage<Copy>> request) {
-      restoring.put(owner, this);
-      Round<Copy> round =
-          new Round<>(
+    CompletionStage<Boolean> start(Function<RedlockServer, CompletionStage<TtlUpdate>> request) {
+      extensionsByOwner.put(owner, this);
+      RedlockRound<TtlUpdate> round =
+          new RedlockRound<>(
               serial,
               group.environment(),
               group.servers(),
@@ -142,12 +143,12 @@ final class RedlockExtensions {
       byte[] key = RedlockKeys.of(name)[0];
       byte[][] args = {
         RedlockGroup.ascii(owner),
-        ScriptArguments.unpadded(leaseMillis),
+        ScriptArguments.unpaddedDecimal(leaseMillis),
         RedlockGroup.ascii(Long.toString(token)),
         ScriptArguments.millis(server.nowMillis(key) + group.timeoutNanos() / 1_000_000L),
         holder.getBytes(UTF_8)
       };
-      server.vote(
+      server.callIfEligible(
           LeaseScript.REDLOCK_RESTORE.text(),
           "RESTORE",
           "the lease " + name + " on " + server,
@@ -158,7 +159,7 @@ final class RedlockExtensions {
 
     @Override
     public void onResult(
-        RedlockServer server, @Nullable Copy reply, @Nullable StoreException error) {
+        RedlockServer server, @Nullable TtlUpdate reply, @Nullable StoreException error) {
       answers++;
       if (reply == null) {
         failures.add(server + ": " + (error == null ? "" : error.getMessage()));
@@ -175,12 +176,12 @@ final class RedlockExtensions {
           result.complete(false);
         }
       }
-      if (extended >= group.majority() && restoring.containsKey(owner)) {
+      if (extended >= group.majority() && extensionsByOwner.containsKey(owner)) {
         serversToRestore.forEach(this::restore);
         serversToRestore.clear();
       }
       if (answers == group.size()) {
-        restoring.remove(owner, this);
+        extensionsByOwner.remove(owner, this);
         allAnswered.complete(true);
         result.completeExceptionally(
             new StoreException(

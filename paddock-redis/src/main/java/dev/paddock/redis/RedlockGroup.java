@@ -34,7 +34,7 @@ final class RedlockGroup {
   private final Environment environment;
   private final long timeoutNanos;
   private final long leaseMillisMax;
-  private final byte[] fingerprint;
+  private final byte[] configFingerprint;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   RedlockGroup(
@@ -65,7 +65,7 @@ final class RedlockGroup {
     this.environment = environment;
     this.timeoutNanos = options.commandTimeout().toNanos();
     this.leaseMillisMax = leaseTimeMax.toMillis();
-    this.fingerprint = RedlockKeys.fingerprint(addresses, leaseMillisMax);
+    this.configFingerprint = RedlockKeys.fingerprint(addresses, leaseMillisMax);
   }
 
   List<RedlockServer> servers() {
@@ -93,8 +93,8 @@ final class RedlockGroup {
     return leaseMillisMax;
   }
 
-  byte[] fingerprint() {
-    return fingerprint.clone();
+  byte[] configFingerprint() {
+    return configFingerprint.clone();
   }
 
   boolean isClosed() {
@@ -120,7 +120,7 @@ final class RedlockGroup {
 
   /**
    * Reads a server's time, run ID and voting status, and records any misconfiguration as its {@link
-   * RedlockServer#fault}.
+   * RedlockServer#misconfiguration}.
    */
   CompletionStage<Status> checkStatus(RedlockServer server) {
     return server
@@ -132,14 +132,14 @@ final class RedlockGroup {
                     "STATUS",
                     SUBJECT,
                     RedlockKeys.ofServer(),
-                    new byte[][] {fingerprint},
+                    new byte[][] {configFingerprint},
                     RedlockReplies::status))
         .thenApply(
             status -> {
               server.setRunId(status.runId());
               String misconfiguration = misconfiguration(server, status);
               boolean foreign = status.votingStatus() == RedlockReplies.VotingStatus.FOREIGN;
-              server.setFault(
+              server.setMisconfiguration(
                   misconfiguration == null && foreign
                       ? otherGroupMessage(server)
                       : misconfiguration,
@@ -181,11 +181,11 @@ final class RedlockGroup {
         + " group, stop all its clients and bootstrap it again";
   }
 
-  CompletionStage<RedlockReplies.Readmit> readmit(RedlockServer server, byte[]... more) {
+  CompletionStage<RedlockReplies.ReadmitReply> readmit(RedlockServer server, byte[]... more) {
     // Add 1% and 2 ms for clock drift.
     long waitMillis = leaseMillisMax + leaseMillisMax / 100 + 2;
     byte[][] args = new byte[2 + more.length][];
-    args[0] = fingerprint;
+    args[0] = configFingerprint;
     args[1] = ScriptArguments.millis(waitMillis);
     System.arraycopy(more, 0, args, 2, more.length);
     return server.call(
@@ -203,7 +203,7 @@ final class RedlockGroup {
         "COUNTERS",
         SUBJECT,
         RedlockKeys.ofServer(),
-        new byte[][] {fingerprint},
+        new byte[][] {configFingerprint},
         RedlockReplies::counters);
   }
 
@@ -213,15 +213,15 @@ final class RedlockGroup {
         "INSPECT",
         "the lease " + name,
         RedlockKeys.of(name),
-        new byte[][] {fingerprint()},
+        new byte[][] {configFingerprint()},
         RedlockReplies::inspection);
   }
 
   <T> CompletionStage<T> withTimeout(long nanos, RedlockServer server, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Serial serial = new Serial(RedlockGroup::taskFailed);
-    Round<T> round =
-        new Round<>(
+    Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    RedlockRound<T> round =
+        new RedlockRound<>(
             serial,
             environment,
             List.of(server),
@@ -245,7 +245,7 @@ final class RedlockGroup {
     return text.getBytes(US_ASCII);
   }
 
-  static StoreException closed(String operation, String name) {
+  static StoreException closedException(String operation, String name) {
     return Failures.closed(operation, "the lease " + name);
   }
 
@@ -258,7 +258,7 @@ final class RedlockGroup {
     return true;
   }
 
-  static void taskFailed(Throwable failure) {
+  static void logTaskFailure(Throwable failure) {
     System.getLogger("dev.paddock.redis")
         .log(System.Logger.Level.ERROR, "a Redlock task failed", failure);
   }

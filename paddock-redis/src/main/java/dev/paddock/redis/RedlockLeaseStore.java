@@ -12,7 +12,7 @@ import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.async.Completions;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.redis.RedlockReplies.Inspection;
 import dev.paddock.redis.RedlockReplies.VotingStatus;
 import dev.paddock.spi.Environment;
@@ -132,7 +132,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Duration leaseTimeMax,
       Environment environment,
       StoreOptions options) {
-    RedlockGroup group = group(nodes, leaseTimeMax, environment, options);
+    RedlockGroup group = createGroup(nodes, leaseTimeMax, environment, options);
     return new RedlockStartup(group, options.connectTimeout())
         .start()
         .thenApply(
@@ -160,7 +160,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Duration leaseTimeMax,
       Environment environment,
       StoreOptions options) {
-    RedlockGroup group = group(nodes, leaseTimeMax, environment, options);
+    RedlockGroup group = createGroup(nodes, leaseTimeMax, environment, options);
     long nanos = options.connectTimeout().toNanos();
     CompletableFuture<?>[] checks = new CompletableFuture<?>[group.size()];
     for (RedlockServer server : group.servers()) {
@@ -230,13 +230,13 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Environment environment,
       StoreOptions options) {
     requireNonNull(occasion, "occasion");
-    RedlockGroup group = group(nodes, leaseTimeMax, environment, options);
+    RedlockGroup group = createGroup(nodes, leaseTimeMax, environment, options);
     return new RedlockBootstrapper(group, occasion, options.connectTimeout())
         .start()
         .whenComplete((voting, error) -> group.close());
   }
 
-  private static RedlockGroup group(
+  private static RedlockGroup createGroup(
       List<RedlockNode> nodes,
       Duration leaseTimeMax,
       Environment environment,
@@ -312,10 +312,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
   @Override
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
-    checkLength(request.leaseMillis());
-    extensions.label(request.holder());
+    checkLeaseTime(request.leaseMillis());
+    extensions.setHolder(request.holder());
     return group.isClosed()
-        ? CompletableFuture.failedFuture(RedlockGroup.closed("ACQUIRE", request.name()))
+        ? CompletableFuture.failedFuture(RedlockGroup.closedException("ACQUIRE", request.name()))
         : RedlockAcquire.start(group, monitor, cleanup, request);
   }
 
@@ -323,7 +323,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * Rejects a lease above the group's maximum. A restarted server abstains only for that long, so
    * it could otherwise vote while a lease that it forgot is still valid.
    */
-  private void checkLength(long leaseMillis) {
+  private void checkLeaseTime(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.leaseMillisMax()) {
       throw new IllegalArgumentException(
           "leaseMillis must be between 1 and "
@@ -336,9 +336,9 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis) {
-    checkLength(leaseMillis);
+    checkLeaseTime(leaseMillis);
     return group.isClosed()
-        ? CompletableFuture.failedFuture(RedlockGroup.closed("EXTEND", name))
+        ? CompletableFuture.failedFuture(RedlockGroup.closedException("EXTEND", name))
         : extensions.extend(name, owner, token, leaseMillis);
   }
 
@@ -352,7 +352,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   public CompletionStage<Boolean> release(String name, String owner) {
     extensions.stopRestoring(owner);
     return group.isClosed()
-        ? CompletableFuture.failedFuture(RedlockGroup.closed("RELEASE", name))
+        ? CompletableFuture.failedFuture(RedlockGroup.closedException("RELEASE", name))
         : RedlockRelease.start(group, cleanup, name, owner);
   }
 
@@ -361,7 +361,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     ScriptArguments.requireAtLeast(1, millis, "millis");
     return group.isClosed()
-        ? CompletableFuture.failedFuture(RedlockGroup.closed("RELEASE", name))
+        ? CompletableFuture.failedFuture(RedlockGroup.closedException("RELEASE", name))
         : extensions.expireAfter(name, owner, millis);
   }
 
@@ -369,21 +369,21 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public HintSubscription subscribe(String name, Runnable onHint) {
     return group.isClosed()
-        ? NoHints.INSTANCE
+        ? NoOpSubscription.INSTANCE
         : RedlockNotifications.subscribe(group, name, onHint);
   }
 
   @Override
   public CompletionStage<LeaseInspection> inspect(String name) {
     return group.isClosed()
-        ? CompletableFuture.failedFuture(RedlockGroup.closed("INSPECT", name))
+        ? CompletableFuture.failedFuture(RedlockGroup.closedException("INSPECT", name))
         : new Inspector(name).start();
   }
 
   /** Collects a lock's state from every server. */
-  private final class Inspector implements Round.Listener<Inspection> {
+  private final class Inspector implements RedlockRound.Listener<Inspection> {
     private final String name;
-    private final Serial serial = new Serial(RedlockGroup::taskFailed);
+    private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private final CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
     private final LeaseInspection.@Nullable Node[] nodes = new LeaseInspection.Node[group.size()];
     private final long sentNanos = group.environment().nanoTime();
@@ -394,8 +394,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     }
 
     CompletionStage<LeaseInspection> start() {
-      Round<Inspection> round =
-          new Round<>(
+      RedlockRound<Inspection> round =
+          new RedlockRound<>(
               serial,
               group.environment(),
               group.servers(),
@@ -443,8 +443,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
           lease.token(),
           Duration.ofMillis(lease.leftMillis()),
           Duration.ofMillis(lease.nowMillis() + half - environment.wallMillis()),
-          server.fault() != null
-              ? server.fault()
+          server.misconfiguration() != null
+              ? server.misconfiguration()
               : reply.votingStatus() == VotingStatus.VOTING
                   ? null
                   : "may not vote: it lost its data, or was never in this group",

@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Counter;
 import dev.paddock.redis.RedlockReplies.Counters;
-import dev.paddock.redis.RedlockReplies.Readmit;
+import dev.paddock.redis.RedlockReplies.ReadmitReply;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
 import dev.paddock.redis.RedlockReplies.Status;
 import dev.paddock.redis.RedlockReplies.VotingStatus;
@@ -53,7 +53,7 @@ final class RedlockMonitor {
 
   private final RedlockGroup group;
   private final long checkIntervalMillis;
-  private final List<Watch> watches = new ArrayList<>();
+  private final List<ServerMonitor> serverMonitors = new ArrayList<>();
 
   RedlockMonitor(RedlockGroup group) {
     this.group = group;
@@ -62,27 +62,27 @@ final class RedlockMonitor {
             MIN_CHECK_INTERVAL_MILLIS,
             Math.min(MAX_CHECK_INTERVAL_MILLIS, group.leaseMillisMax() / 3));
     for (RedlockServer server : group.servers()) {
-      watches.add(new Watch(server));
+      serverMonitors.add(new ServerMonitor(server));
     }
   }
 
   /** Starts the periodic checks, after the store has tried to contact every server. */
   void start() {
-    watches.forEach(watch -> watch.serial.execute(() -> watch.schedule(0)));
+    serverMonitors.forEach(watch -> watch.serial.execute(() -> watch.schedule(0)));
   }
 
   /** Triggers an early check of a server that has reported the loss of its data. */
   void checkSoon(RedlockServer server) {
-    watches.get(server.index()).checkSoon();
+    serverMonitors.get(server.index()).checkSoon();
   }
 
   void close() {
-    watches.forEach(watch -> watch.serial.execute(watch::cancel));
+    serverMonitors.forEach(watch -> watch.serial.execute(watch::cancel));
   }
 
   /** Monitors one server. Only serialized tasks change its fields. */
-  private final class Watch {
-    final Serial serial = new Serial(RedlockGroup::taskFailed);
+  private final class ServerMonitor {
+    final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
     private boolean checking;
@@ -90,7 +90,7 @@ final class RedlockMonitor {
     private boolean waiting;
     private long lastCheckNanos = group.environment().nanoTime();
 
-    Watch(RedlockServer server) {
+    ServerMonitor(RedlockServer server) {
       this.server = server;
     }
 
@@ -153,7 +153,7 @@ final class RedlockMonitor {
 
     /** Readmits the server if necessary, and returns the milliseconds until the next check. */
     private CompletionStage<Long> onStatus(Status status) {
-      if (status.votingStatus() != VotingStatus.AMNESIA || server.fault() != null) {
+      if (status.votingStatus() != VotingStatus.AMNESIA || server.misconfiguration() != null) {
         return CompletableFuture.completedFuture(checkIntervalMillis);
       }
       return group
@@ -161,7 +161,7 @@ final class RedlockMonitor {
           .thenCompose(this::onReadmitReply);
     }
 
-    private CompletionStage<Long> onReadmitReply(Readmit asked) {
+    private CompletionStage<Long> onReadmitReply(ReadmitReply asked) {
       return switch (asked.status()) {
         case VOTING, FOREIGN -> CompletableFuture.completedFuture(checkIntervalMillis);
         case OTHER_RUN -> CompletableFuture.completedFuture(RETRY_MILLIS);
@@ -177,14 +177,14 @@ final class RedlockMonitor {
       CounterCollector collection = new CounterCollector(server);
       return collection
           .start()
-          .thenCompose(counters -> group.readmit(server, arguments("REPAIR", run, counters)))
+          .thenCompose(counters -> group.readmit(server, readmitArguments("REPAIR", run, counters)))
           .thenApply(
               repaired ->
                   repaired.status() == ReadmitStatus.VOTING ? checkIntervalMillis : RETRY_MILLIS);
     }
   }
 
-  static byte[][] arguments(String what, String run, Map<String, Long> counters) {
+  static byte[][] readmitArguments(String what, String run, Map<String, Long> counters) {
     List<byte[]> all = new ArrayList<>();
     all.add(RedlockGroup.ascii(what));
     all.add(RedlockGroup.ascii(run));
@@ -201,7 +201,7 @@ final class RedlockMonitor {
     private final RedlockServer excluded;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
     private final Map<String, Long> greatest = new TreeMap<>();
-    private final Serial serial = new Serial(RedlockGroup::taskFailed);
+    private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private int answers;
     private int voting;
 
@@ -212,15 +212,15 @@ final class RedlockMonitor {
     CompletionStage<Map<String, Long>> start() {
       List<RedlockServer> others = new ArrayList<>(group.servers());
       others.remove(excluded);
-      Round<Counters> round =
-          new Round<>(
+      RedlockRound<Counters> round =
+          new RedlockRound<>(
               serial,
               group.environment(),
               others,
               group.size(),
               group.timeoutNanos(),
               server ->
-                  server.fault() == null
+                  server.misconfiguration() == null
                       ? group.counters(server)
                       : CompletableFuture.failedFuture(new IllegalStateException("unfit")),
               (server, counters, error) -> {

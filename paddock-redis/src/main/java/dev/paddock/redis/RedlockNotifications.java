@@ -27,16 +27,16 @@ final class RedlockNotifications implements HintSubscription {
 
   private final RedlockGroup group;
   private final Runnable onRelease;
-  private final Serial serial = new Serial(RedlockGroup::taskFailed);
+  private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
   private final List<HintSubscription> subscriptions = new ArrayList<>();
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
   // How many notifications each server has sent, and how many releases were reported to the waiter.
   // Only serialized tasks access these fields.
-  private final long[] counts;
-  private long forwarded;
+  private final long[] countsByServer;
+  private long forwardedReleases;
   private Environment.@Nullable Timer timer;
-  private boolean minority;
+  private boolean timerAwaitsMajority;
   private boolean closed;
   private int readyServers;
   private int failedServers;
@@ -44,7 +44,7 @@ final class RedlockNotifications implements HintSubscription {
   private RedlockNotifications(RedlockGroup group, Runnable onRelease) {
     this.group = group;
     this.onRelease = onRelease;
-    this.counts = new long[group.size()];
+    this.countsByServer = new long[group.size()];
   }
 
   static HintSubscription subscribe(RedlockGroup group, String name, Runnable onRelease) {
@@ -86,15 +86,15 @@ final class RedlockNotifications implements HintSubscription {
     if (closed) {
       return;
     }
-    counts[server]++;
-    if (counts[server] <= forwarded) {
+    countsByServer[server]++;
+    if (countsByServer[server] <= forwardedReleases) {
       // A late notification of a release that was already forwarded.
       return;
     }
-    long[] sorted = counts.clone();
+    long[] sorted = countsByServer.clone();
     Arrays.sort(sorted);
-    boolean majority = sorted[sorted.length - group.majority()] > forwarded;
-    if (majority && (timer == null || minority)) {
+    boolean majority = sorted[sorted.length - group.majority()] > forwardedReleases;
+    if (majority && (timer == null || timerAwaitsMajority)) {
       forwardAfter((long) (MAX_JITTER_NANOS * group.randomUnit()), false);
     } else if (timer == null) {
       forwardAfter(
@@ -106,7 +106,7 @@ final class RedlockNotifications implements HintSubscription {
     if (timer != null) {
       timer.cancel();
     }
-    minority = onlyMinority;
+    timerAwaitsMajority = onlyMinority;
     timer = group.schedule(() -> serial.execute(this::forward), nanos);
   }
 
@@ -115,10 +115,10 @@ final class RedlockNotifications implements HintSubscription {
     if (closed) {
       return;
     }
-    forwarded = Arrays.stream(counts).max().orElse(0);
+    forwardedReleases = Arrays.stream(countsByServer).max().orElse(0);
     // Advance the counts of servers that missed releases, or they would lag forever.
-    for (int i = 0; i < counts.length; i++) {
-      counts[i] = Math.max(counts[i], forwarded - 1);
+    for (int i = 0; i < countsByServer.length; i++) {
+      countsByServer[i] = Math.max(countsByServer[i], forwardedReleases - 1);
     }
     onRelease.run();
   }

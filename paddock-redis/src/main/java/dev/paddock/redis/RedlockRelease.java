@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Releases a lease on all servers. */
-final class RedlockRelease implements Round.Listener<Boolean> {
+final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   /*
    * The result is true once a majority has released the lease, and false once a majority reports
    * that this owner does not hold it. Without either majority, the outcome is unknown. In every
@@ -26,7 +26,7 @@ final class RedlockRelease implements Round.Listener<Boolean> {
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
   private final List<RedlockServer> unanswered = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
-  private @Nullable Round<Boolean> round;
+  private @Nullable RedlockRound<Boolean> round;
   private int answers;
   private int released;
   private int notOwner;
@@ -41,9 +41,9 @@ final class RedlockRelease implements Round.Listener<Boolean> {
   static CompletionStage<Boolean> start(
       RedlockGroup group, RedlockCleanup cleanup, String name, String owner) {
     RedlockRelease release = new RedlockRelease(group, cleanup, name, owner);
-    Serial serial = new Serial(RedlockGroup::taskFailed);
-    Round<Boolean> round =
-        new Round<>(
+    Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    RedlockRound<Boolean> round =
+        new RedlockRound<>(
             serial,
             group.environment(),
             group.servers(),
@@ -59,7 +59,7 @@ final class RedlockRelease implements Round.Listener<Boolean> {
   /** Releases on one server, whether or not its votes count. */
   static CompletionStage<Boolean> send(RedlockServer server, String name, String owner) {
     byte[][] keys = RedlockKeys.of(name);
-    return LeaseResends.send(
+    return ResentReleaseGuard.send(
         server.transport(),
         keys[0],
         name,

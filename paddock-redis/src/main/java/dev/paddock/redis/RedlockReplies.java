@@ -126,11 +126,11 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  record Readmit(ReadmitStatus status, String runId, long waitMillis) {}
+  record ReadmitReply(ReadmitStatus status, String runId, long waitMillis) {}
 
-  static Readmit readmit(List<byte[]> reply) throws MalformedReply {
+  static ReadmitReply readmit(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 4);
-    return new Readmit(
+    return new ReadmitReply(
         LeaseReplies.status(reply, ReadmitStatus.class),
         text(reply, 2),
         LeaseReplies.decimal(reply, 3, 16));

@@ -19,13 +19,13 @@ final class RedlockServer {
   private final String address;
   private final RedisTransport transport;
   private final Environment environment;
-  private final AtomicReference<@Nullable Contact> contact = new AtomicReference<>();
+  private final AtomicReference<@Nullable ConnectedState> connectedState = new AtomicReference<>();
   private volatile @Nullable String runId;
-  private volatile @Nullable String fault;
-  private volatile boolean foreign;
+  private volatile @Nullable String misconfiguration;
+  private volatile boolean inOtherGroup;
 
   /** The helpers that can be created only after the server has reported its time. */
-  private record Contact(ServerClocks clocks, ScriptCaller scripts) {}
+  private record ConnectedState(ServerClocks clocks, ScriptCaller scripts) {}
 
   RedlockServer(int index, RedlockNode node, Environment environment) {
     this.index = index;
@@ -58,23 +58,23 @@ final class RedlockServer {
   }
 
   /** Returns the misconfiguration that disqualifies the server's votes, or null. */
-  @Nullable String fault() {
-    return fault;
+  @Nullable String misconfiguration() {
+    return misconfiguration;
   }
 
   /** Returns whether the server is disqualified because it belongs to another group. */
-  boolean isForeign() {
-    return foreign;
+  boolean isInOtherGroup() {
+    return inOtherGroup;
   }
 
-  void setFault(@Nullable String why, boolean asForeign) {
-    foreign = asForeign;
-    fault = why;
+  void setMisconfiguration(@Nullable String why, boolean asForeign) {
+    inOtherGroup = asForeign;
+    misconfiguration = why;
   }
 
   /** Reads the server's time unless it is already known. All other requests need it. */
   CompletionStage<Void> syncClock() {
-    if (contact.get() != null) {
+    if (connectedState.get() != null) {
       return CompletableFuture.completedFuture(null);
     }
     long sent = environment.nanoTime();
@@ -96,26 +96,26 @@ final class RedlockServer {
                   NO_KEY,
                   ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1),
                   transport.nodeOf(NO_KEY));
-          contact.compareAndSet(
-              null, new Contact(clocks, new ScriptCaller(transport, environment, clocks)));
+          connectedState.compareAndSet(
+              null, new ConnectedState(clocks, new ScriptCaller(transport, environment, clocks)));
         });
   }
 
   /** Returns the server's estimated time, or the local time if it has not been reached yet. */
   long nowMillis(byte[] key) {
-    Contact known = contact.get();
+    ConnectedState known = connectedState.get();
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
   }
 
   /** Calls a script whose reply counts toward a majority. Fails if the server is disqualified. */
-  <T> CompletionStage<T> vote(
+  <T> CompletionStage<T> callIfEligible(
       ScriptText script,
       String operation,
       Object subject,
       byte[][] keys,
       byte[][] args,
       LeaseReplies.Decoder<T> decoder) {
-    String why = fault;
+    String why = misconfiguration;
     return why == null
         ? call(script, operation, subject, keys, args, decoder)
         : CompletableFuture.failedFuture(new StoreException(why, null, false));
@@ -129,7 +129,7 @@ final class RedlockServer {
       byte[][] keys,
       byte[][] args,
       LeaseReplies.Decoder<T> decoder) {
-    Contact known = contact.get();
+    ConnectedState known = connectedState.get();
     return known == null
         ? CompletableFuture.failedFuture(
             new StoreException("it has not been reachable yet", null, false))
@@ -143,7 +143,7 @@ final class RedlockServer {
   }
 
   void close() {
-    Contact known = contact.get();
+    ConnectedState known = connectedState.get();
     if (known != null) {
       known.clocks.close();
     }

@@ -78,17 +78,17 @@ final class RedlockSplit {
    * @return true if another owner holds the lock, or false when it is time to try again
    */
   CompletionStage<Boolean> settle(long roundTripNanos) {
-    long retryNanos = group.environment().nanoTime() + pauseNanos(roundTripNanos);
+    long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
     return count(ownVotes, this::release)
-        .thenCompose(released -> released == ownVotes.size() ? findHolder() : done(false))
-        .thenCompose(held -> held ? done(true) : pauseUntil(retryNanos));
+        .thenCompose(released -> released == ownVotes.size() ? findHolder() : completed(false))
+        .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
   }
 
   /**
    * Returns the retry delay. Contenders retry in order of owner ID, and each one ahead of this
    * attempt gets two round trips: to release its votes and to ask again.
    */
-  private long pauseNanos(long roundTripNanos) {
+  private long retryDelayNanos(long roundTripNanos) {
     long ahead =
         votesByOwner.keySet().stream()
             .filter(owner -> ownVotes.isEmpty() || owner.compareTo(request.owner()) < 0)
@@ -110,7 +110,7 @@ final class RedlockSplit {
   }
 
   private CompletionStage<Boolean> findHolder() {
-    CompletionStage<Boolean> found = done(false);
+    CompletionStage<Boolean> found = completed(false);
     for (Map.Entry<String, List<RedlockServer>> other : votesByOwner.entrySet()) {
       if (mayBeMajority(other.getValue().size())) {
         found =
@@ -135,7 +135,7 @@ final class RedlockSplit {
     long now = group.environment().nanoTime();
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     long pause = Math.max(0, Math.min(nanos - now, deadlineNanos - now));
-    return group.schedule(() -> over.complete(false), pause) == null ? done(false) : over;
+    return group.schedule(() -> over.complete(false), pause) == null ? completed(false) : over;
   }
 
   private <T> CompletionStage<T> withDeadline(RedlockServer server, CompletionStage<T> stage) {
@@ -145,14 +145,14 @@ final class RedlockSplit {
   /** Asks the servers concurrently, and counts those for which the answer is true. */
   private static CompletionStage<Integer> count(
       List<RedlockServer> servers, Function<RedlockServer, CompletionStage<Boolean>> ask) {
-    CompletionStage<Integer> sum = done(0);
+    CompletionStage<Integer> sum = completed(0);
     for (RedlockServer server : servers) {
       sum = sum.thenCombine(ask.apply(server), (before, yes) -> yes ? before + 1 : before);
     }
     return sum;
   }
 
-  private static <T> CompletionStage<T> done(T value) {
+  private static <T> CompletionStage<T> completed(T value) {
     return CompletableFuture.completedFuture(value);
   }
 }

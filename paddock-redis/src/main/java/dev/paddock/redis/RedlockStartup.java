@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * Checks the servers of a Redlock at startup. Once a majority has answered, it waits for the others
  * only until one command timeout has passed, unless {@code waitForAll} is set.
  */
-final class RedlockStartup implements Round.Listener<Status> {
+final class RedlockStartup implements RedlockRound.Listener<Status> {
   private final RedlockGroup group;
   private final Duration timeout;
   private final boolean rejectOtherGroups;
   private final boolean waitForAll;
-  private final Serial serial = new Serial(RedlockGroup::taskFailed);
+  private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
   private final CompletableFuture<List<RedlockServer>> result = new CompletableFuture<>();
   private final List<RedlockServer> responders = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
@@ -52,8 +52,8 @@ final class RedlockStartup implements Round.Listener<Status> {
 
   /** Returns the servers that answered. Without a majority, it fails and closes the group. */
   CompletionStage<List<RedlockServer>> start() {
-    Round<Status> round =
-        new Round<>(
+    RedlockRound<Status> round =
+        new RedlockRound<>(
             serial,
             group.environment(),
             group.servers(),
@@ -107,8 +107,8 @@ final class RedlockStartup implements Round.Listener<Status> {
 
   private void decide() {
     for (RedlockServer server : responders) {
-      String fault = server.fault();
-      if (fault != null && (rejectOtherGroups || !server.isForeign())) {
+      String fault = server.misconfiguration();
+      if (fault != null && (rejectOtherGroups || !server.isInOtherGroup())) {
         result.completeExceptionally(
             new StoreException("Redlock can't be opened: " + fault, null, false));
         return;

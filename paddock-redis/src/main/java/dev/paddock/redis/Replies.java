@@ -33,7 +33,7 @@ final class Replies {
    * Matches a field of GET_OR_ACQUIRE: U if the stored value is unreadable, then optionally the
    * lease holder's note and its age, the tally of load outcomes, and the reason for the load.
    */
-  private static final Pattern MARKER =
+  private static final Pattern ACQUIRE_DETAILS =
       Pattern.compile("[U-](?:([0-9]{16})([0-9]{16}))?(?:T([0-9]{16}))?([DXC]?)");
 
   private final byte[] bytes;
@@ -51,7 +51,7 @@ final class Replies {
   }
 
   @FunctionalInterface
-  interface Clock {
+  interface ServerTimeListener {
     void recordMillis(long millis);
   }
 
@@ -64,7 +64,7 @@ final class Replies {
   }
 
   /** Decodes a reply and reports its server time to the clock. */
-  static <T> T decode(@Nullable List<byte[]> reply, Clock clock, Decoder<T> decoder)
+  static <T> T decode(@Nullable List<byte[]> reply, ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {
     if (reply == null || reply.size() != 1 || reply.get(0) == null) {
       throw new MalformedReply("it is not one string");
@@ -87,7 +87,8 @@ final class Replies {
     long seq = rest.number(10, 10, "its seq is invalid");
     long leftMillis = rest.number(16, 16, "its remaining time is invalid");
     Matcher marker =
-        MARKER.matcher(new String(rest.nextField(51, "its marker is invalid"), ISO_8859_1));
+        ACQUIRE_DETAILS.matcher(
+            new String(rest.nextField(51, "its marker is invalid"), ISO_8859_1));
     if (!marker.matches()) {
       throw new MalformedReply("its marker is invalid");
     }
@@ -144,23 +145,23 @@ final class Replies {
 
   static Boolean release(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, Release.class) == Release.RELEASED;
+    return status(status, ReleaseStatus.class) == ReleaseStatus.RELEASED;
   }
 
   static Boolean done(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, Invalidate.class) == Invalidate.DONE;
+    return status(status, DoneStatus.class) == DoneStatus.DONE;
   }
 
   static Long barrier(byte[] status, Replies rest) throws MalformedReply {
-    status(status, Raise.class);
+    status(status, RaiseStatus.class);
     long millis = rest.number(16, 16, "its invalidation timestamp is invalid");
     rest.requireEnd();
     return millis;
   }
 
   static MarkerStore.Marker marker(byte[] status, Replies rest) throws MalformedReply {
-    status(status, Invalidate.class);
+    status(status, DoneStatus.class);
     long epoch = rest.hex();
     long barrier = rest.number(16, 16, "its timestamp is malformed");
     long logLength = rest.number(10, 10, "its log length is malformed");
@@ -177,16 +178,16 @@ final class Replies {
     return Digits.hex(digits, 0);
   }
 
-  private enum Raise {
+  private enum RaiseStatus {
     RAISED
   }
 
-  private enum Release {
+  private enum ReleaseStatus {
     RELEASED,
     NOT_OWNER
   }
 
-  private enum Invalidate {
+  private enum DoneStatus {
     DONE
   }
 

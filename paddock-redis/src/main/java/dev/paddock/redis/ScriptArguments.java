@@ -25,13 +25,13 @@ final class ScriptArguments {
   }
 
   /** Encodes like {@link #millis}, but without leading zeros, as Redis commands require. */
-  static byte[] unpadded(long millis) {
+  static byte[] unpaddedDecimal(long millis) {
     return Long.toString(Math.max(0, Math.min(millis, 2 * MILLIS_MAX))).getBytes(US_ASCII);
   }
 
   /** Encodes owner, epoch and sequence number, which are the first fields of a lease record. */
   @SuppressWarnings("deprecation") // This getBytes copies ASCII without an encoder.
-  static byte[] grant(String owner, long epoch, long seq) {
+  static byte[] leaseIdentity(String owner, long epoch, long seq) {
     if (owner.length() != 32) {
       throw new IllegalArgumentException("owner must have 32 hexadecimal digits, is " + owner);
     }

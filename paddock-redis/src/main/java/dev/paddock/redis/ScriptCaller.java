@@ -29,7 +29,7 @@ final class ScriptCaller {
    * Publishes the notification that a script appended to its reply because it could not publish it
    * itself, if any. Returns the rest of the reply.
    */
-  @Nullable List<byte[]> withoutNotification(@Nullable List<byte[]> reply) {
+  @Nullable List<byte[]> relayNotification(@Nullable List<byte[]> reply) {
     if (reply == null || reply.size() != 3) {
       return reply;
     }
@@ -40,7 +40,8 @@ final class ScriptCaller {
   /** Decodes a reply and reports its server time to the clock. */
   @FunctionalInterface
   interface Decoder<T> {
-    T decode(@Nullable List<byte[]> reply, Replies.Clock clock) throws Replies.MalformedReply;
+    T decode(@Nullable List<byte[]> reply, Replies.ServerTimeListener clock)
+        throws Replies.MalformedReply;
   }
 
   /** Runs a script. The {@code operation} and {@code subject} are only for error messages. */
@@ -65,7 +66,7 @@ final class ScriptCaller {
       boolean sendSource,
       Decoder<T> decoder,
       CompletableFuture<T> result) {
-    Object server = clocks.use(keys[0]);
+    Object server = clocks.markInUse(keys[0]);
     long sent = environment.nanoTime();
     CompletionStage<List<byte[]>> stage;
     try {

@@ -46,7 +46,7 @@ final class ServerClocks {
   private final Environment environment;
   private final ConcurrentHashMap<Object, ServerClock> clocks = new ConcurrentHashMap<>();
   private final AtomicBoolean armed = new AtomicBoolean();
-  private volatile Sample latest;
+  private volatile Sample latestSample;
   private volatile boolean closed;
   private volatile Environment.@Nullable Timer timer;
 
@@ -55,7 +55,7 @@ final class ServerClocks {
       RedisTransport transport, Environment environment, byte[] key, Sample first, Object server) {
     this.transport = transport;
     this.environment = environment;
-    this.latest = first;
+    this.latestSample = first;
     clockOf(server, key).merge(first);
   }
 
@@ -63,22 +63,22 @@ final class ServerClocks {
   long nowMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
-    Sample sample = use(server, key, now).sample.get();
-    return Math.floorDiv((sample == null ? latest : sample).microsAt(now), 1000);
+    Sample sample = markInUse(server, key, now).sample.get();
+    return Math.floorDiv((sample == null ? latestSample : sample).microsAt(now), 1000);
   }
 
   /** Returns the lower end of the estimate for the server that has the key. */
   long earliestMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
-    Sample sample = use(server, key, now).sample.get();
-    return Math.floorDiv((sample == null ? latest : sample).earliestMicrosAt(now), 1000);
+    Sample sample = markInUse(server, key, now).sample.get();
+    return Math.floorDiv((sample == null ? latestSample : sample).earliestMicrosAt(now), 1000);
   }
 
   /** Marks the key's server as in use, and returns its identity. */
-  Object use(byte[] key) {
+  Object markInUse(byte[] key) {
     Object server = transport.nodeOf(key);
-    use(server, key, environment.nanoTime());
+    markInUse(server, key, environment.nanoTime());
     return server;
   }
 
@@ -93,15 +93,15 @@ final class ServerClocks {
       return;
     }
     clockOf(server, key).merge(sample);
-    latest = sample;
+    latestSample = sample;
   }
 
-  private ServerClock use(Object server, byte[] key, long now) {
+  private ServerClock markInUse(Object server, byte[] key, long now) {
     ServerClock clock = clockOf(server, key);
     if (!clock.used) {
       clock.key = key;
       clock.used = true;
-      arm();
+      startTimerIfStopped();
     }
     if (clock.silentFor(now) >= STALE_NANOS) {
       refresh(clock, now);
@@ -134,7 +134,7 @@ final class ServerClocks {
     }
   }
 
-  private void arm() {
+  private void startTimerIfStopped() {
     if (!closed && armed.compareAndSet(false, true)) {
       schedule();
     }
@@ -178,7 +178,7 @@ final class ServerClocks {
     armed.set(false);
     for (ServerClock clock : clocks.values()) {
       if (clock.used) {
-        arm();
+        startTimerIfStopped();
         return;
       }
     }
@@ -205,7 +205,7 @@ final class ServerClocks {
         });
   }
 
-  int servers() {
+  int serverCount() {
     return clocks.size();
   }
 

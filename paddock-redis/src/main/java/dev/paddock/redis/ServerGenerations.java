@@ -36,7 +36,7 @@ final class ServerGenerations {
   private static final Pattern FIRST_SLOT = Pattern.compile(" (?:dis)?connected (\\d{1,5})");
 
   /** The number of evenly spaced slots to probe if a server hides its shards. */
-  private static final int SAMPLES = 16;
+  private static final int PROBED_SLOTS = 16;
 
   private final RedisTransport transport;
   private final ScriptCaller scripts;
@@ -59,19 +59,19 @@ final class ServerGenerations {
               if (!allShards || !mayBeSharded || id(info) == 0) {
                 return completedFuture(new Generation(id(info), nodesKnown || !mayBeSharded));
               }
-              List<Integer> slots = nodesKnown ? knownSlots() : listedSlots(info);
+              List<Integer> slots = nodesKnown ? oneSlotPerPrimary() : parseFirstSlots(info);
               if (denied && slots.size() < 2) {
                 slots =
-                    IntStream.range(0, SAMPLES)
-                        .mapToObj(i -> i * SlotTags.SLOTS / SAMPLES)
+                    IntStream.range(0, PROBED_SLOTS)
+                        .mapToObj(i -> i * SlotTags.SLOTS / PROBED_SLOTS)
                         .toList();
               }
-              return ofShards(valueKey, slots);
+              return combinedGeneration(valueKey, slots);
             });
   }
 
   /** Returns whether there is only one server, or the transport knows the cluster's layout. */
-  CompletionStage<Boolean> knowsServers(byte[] key) {
+  CompletionStage<Boolean> knowsTopology(byte[] key) {
     return knowsNodeOf(key)
         ? completedFuture(true)
         : info(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
@@ -86,7 +86,7 @@ final class ServerGenerations {
   }
 
   /** Returns one slot of each primary. */
-  private List<Integer> knownSlots() {
+  private List<Integer> oneSlotPerPrimary() {
     Set<Object> nodes = new HashSet<>();
     List<Integer> slots = new ArrayList<>();
     for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
@@ -97,7 +97,7 @@ final class ServerGenerations {
     return slots;
   }
 
-  private static List<Integer> listedSlots(String nodes) {
+  private static List<Integer> parseFirstSlots(String nodes) {
     return FIRST_SLOT.matcher(nodes).results().map(slot -> Integer.valueOf(slot.group(1))).toList();
   }
 
@@ -105,7 +105,7 @@ final class ServerGenerations {
    * Combines the generations of the shards that own these slots. Each request is routed by a dummy
    * key that is named like a lease record, so that the ACL permits it.
    */
-  private CompletionStage<Generation> ofShards(byte[] valueKey, List<Integer> slots) {
+  private CompletionStage<Generation> combinedGeneration(byte[] valueKey, List<Integer> slots) {
     Set<Long> ids = ConcurrentHashMap.newKeySet();
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (int slot : slots) {

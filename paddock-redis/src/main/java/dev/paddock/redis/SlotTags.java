@@ -19,8 +19,8 @@ final class SlotTags {
   static final int SLOTS = 16384;
 
   private static final byte[] ALPHABET = "0123456789abcdefghijklmnopqrstuvwxyz".getBytes(US_ASCII);
-  private static final byte[] BEFORE_TAG = "pdk:{".getBytes(US_ASCII);
-  private static final byte[] BEFORE_FENCE_TAG = "pdk:fence:{".getBytes(US_ASCII);
+  private static final byte[] LEASE_KEY_PREFIX = "pdk:{".getBytes(US_ASCII);
+  private static final byte[] FENCE_KEY_PREFIX = "pdk:fence:{".getBytes(US_ASCII);
   private static final byte[] AFTER_TAG = "}:".getBytes(US_ASCII);
   private static final int[] CRC = crcTable();
   private static final byte[][] TAGS = tagTable();
@@ -29,15 +29,15 @@ final class SlotTags {
 
   /** Returns {@code pdk:{TAG}:<value key>}. */
   static byte[] leaseKey(byte[] valueKey) {
-    return tagged(BEFORE_TAG, valueKey);
+    return keyInSameSlot(LEASE_KEY_PREFIX, valueKey);
   }
 
   /** Returns {@code pdk:fence:{TAG}:<value key>}. */
   static byte[] fenceKey(byte[] valueKey) {
-    return tagged(BEFORE_FENCE_TAG, valueKey);
+    return keyInSameSlot(FENCE_KEY_PREFIX, valueKey);
   }
 
-  static byte[] tagged(byte[] before, byte[] valueKey) {
+  static byte[] keyInSameSlot(byte[] before, byte[] valueKey) {
     byte[] tag = TAGS[slot(valueKey)];
     byte[] key = new byte[before.length + tag.length + AFTER_TAG.length + valueKey.length];
     int at = append(key, 0, before);

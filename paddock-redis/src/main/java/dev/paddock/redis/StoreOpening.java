@@ -11,7 +11,7 @@ import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
-import dev.paddock.redis.internal.AnyShard;
+import dev.paddock.redis.internal.AnyShardReader;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
@@ -45,7 +45,7 @@ final class StoreOpening {
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {
-      throw abandon(opening, transport, closing, noAnswer(options.connectTimeout()));
+      throw abandon(opening, transport, closing, connectTimeoutException(options.connectTimeout()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw abandon(
@@ -87,13 +87,13 @@ final class StoreOpening {
     Environment.Timer deadline =
         environment.schedule(
             () -> {
-              if (opening.completeExceptionally(noAnswer(timeout))) {
+              if (opening.completeExceptionally(connectTimeoutException(timeout))) {
                 transport.close();
               }
             },
             timeout.toNanos());
-    new AnyShard(keyOfEachServer(transport), environment::schedule)
-        .ask(key -> readClock(transport, environment, key))
+    new AnyShardReader(keyOfEachServer(transport), environment::schedule)
+        .send(key -> readClock(transport, environment, key))
         .whenComplete(
             (clocks, error) -> {
               deadline.cancel();
@@ -113,7 +113,8 @@ final class StoreOpening {
 
   private static List<String> keyOfEachServer(RedisTransport transport) {
     Map<Object, String> keys = new LinkedHashMap<>();
-    AnyShard.KEYS.forEach(key -> keys.putIfAbsent(transport.nodeOf(key.getBytes(US_ASCII)), key));
+    AnyShardReader.ROUTING_KEYS.forEach(
+        key -> keys.putIfAbsent(transport.nodeOf(key.getBytes(US_ASCII)), key));
     return List.copyOf(keys.values());
   }
 
@@ -135,7 +136,7 @@ final class StoreOpening {
   }
 
   /** Creates the timeout exception. Connecting may have used part of the timeout already. */
-  private static StoreException noAnswer(Duration left) {
+  private static StoreException connectTimeoutException(Duration left) {
     return new StoreException(
         "the Redis store can't be opened: no answer in the remaining "
             + left.toMillis()

@@ -200,7 +200,7 @@ public final class StoredForm {
           "([0-9a-f-]{32}) ([0-9a-f]{16}) ([0-9]{10}) ([0-9]{16}) ([0-9]{16}) ([0-9]{16}) ([01])"
               + " ([0-9a-f-]{32})(?: .*)?",
           Pattern.DOTALL);
-  private static final String NOBODY = "-".repeat(32);
+  private static final String NO_OWNER = "-".repeat(32);
   private static final String NO_EPOCH = "0".repeat(16);
 
   /**
@@ -226,7 +226,7 @@ public final class StoredForm {
   }
 
   private static @Nullable String owner(String text) {
-    return text.equals(NOBODY) ? null : text;
+    return text.equals(NO_OWNER) ? null : text;
   }
 
   /** The number of leading bytes of a stored value that {@link #valueHead} needs. */
@@ -247,7 +247,7 @@ public final class StoredForm {
    * @return the header, or null if Paddock did not write the value
    */
   public static @Nullable ValueHead valueHead(byte[] head) {
-    return EntryFormat.head(head);
+    return EntryFormat.parseHeader(head);
   }
 
   /**

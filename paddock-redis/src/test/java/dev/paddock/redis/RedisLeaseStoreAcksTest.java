@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
@@ -175,7 +175,7 @@ final class RedisLeaseStoreAcksTest {
 
     @Override
     public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
 
     @Override

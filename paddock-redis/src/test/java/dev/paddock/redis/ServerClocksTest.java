@@ -178,7 +178,7 @@ final class ServerClocksTest {
     ServerClocks clocks = open();
     int before = transport.times;
     for (int second = 0; second < 600; second++) {
-      clocks.use(KEY);
+      clocks.markInUse(KEY);
       clocks.recordMillis(
           "only", KEY, environment.nanoTime(), transport.serverMicros.getAsLong() / 1_000);
       environment.advanceMillis(1_000);
@@ -234,7 +234,7 @@ final class ServerClocksTest {
     assertThat(environment.pendingTimers()).isZero();
     environment.advanceMillis(600_000);
     clocks.nowMillis(KEY);
-    clocks.use(KEY);
+    clocks.markInUse(KEY);
     ServerClocks unused = open();
     unused.close();
     unused.nowMillis(KEY);
@@ -328,7 +328,7 @@ final class ServerClocksTest {
     for (int i = 0; i < 3 * ServerClocks.SERVERS_MAX; i++) {
       current[0] = i;
       clocks.nowMillis(KEY);
-      assertThat(clocks.servers()).isLessThanOrEqualTo(ServerClocks.SERVERS_MAX);
+      assertThat(clocks.serverCount()).isLessThanOrEqualTo(ServerClocks.SERVERS_MAX);
     }
     assertThat(clocks.nowMillis(KEY)).isEqualTo(START / 1_000);
   }

@@ -35,7 +35,7 @@ public final class CommandCounter implements AutoCloseable {
   private static final long SYNC_TIMEOUT_SECONDS = 30;
 
   private final RedisCommands monitor;
-  private final RedisCommands marker;
+  private final RedisCommands syncConnection;
   private final Set<String> ignoredClients;
   private final Thread reader;
   private final ReentrantLock lock = new ReentrantLock();
@@ -48,9 +48,10 @@ public final class CommandCounter implements AutoCloseable {
   private boolean closed;
   private @Nullable IOException failure;
 
-  private CommandCounter(RedisCommands monitor, RedisCommands marker, Set<String> ignoredClients) {
+  private CommandCounter(
+      RedisCommands monitor, RedisCommands syncConnection, Set<String> ignoredClients) {
     this.monitor = monitor;
-    this.marker = marker;
+    this.syncConnection = syncConnection;
     this.ignoredClients = ignoredClients;
     this.reader = new Thread(this::read, "paddock-command-counter");
     this.reader.setDaemon(true);
@@ -81,7 +82,7 @@ public final class CommandCounter implements AutoCloseable {
    * @throws IllegalStateException if the connection was lost, or the monitor does not catch up
    */
   public Map<String, Long> counts() {
-    sync();
+    awaitMonitorCaughtUp();
     lock.lock();
     try {
       return Map.copyOf(counts);
@@ -97,7 +98,7 @@ public final class CommandCounter implements AutoCloseable {
 
   /** Resets the counts to zero. */
   public void reset() {
-    sync();
+    awaitMonitorCaughtUp();
     lock.lock();
     try {
       counts.clear();
@@ -106,7 +107,7 @@ public final class CommandCounter implements AutoCloseable {
     }
   }
 
-  private void sync() {
+  private void awaitMonitorCaughtUp() {
     long mine;
     lock.lock();
     try {
@@ -114,7 +115,7 @@ public final class CommandCounter implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    marker.text("ECHO", "mark-" + mine);
+    syncConnection.text("ECHO", "mark-" + mine);
     lock.lock();
     try {
       long left = TimeUnit.SECONDS.toNanos(SYNC_TIMEOUT_SECONDS);
@@ -162,7 +163,7 @@ public final class CommandCounter implements AutoCloseable {
     String name = requireNonNull(matcher.group(2)).toUpperCase(Locale.ROOT);
     lock.lock();
     try {
-      if (client.equals(marker.clientAddress())) {
+      if (client.equals(syncConnection.clientAddress())) {
         String mark = String.valueOf(matcher.group(3));
         if (mark.startsWith("mark-")) {
           marksSeen = Math.max(marksSeen, Long.parseLong(mark.substring(5)));
@@ -186,6 +187,6 @@ public final class CommandCounter implements AutoCloseable {
       lock.unlock();
     }
     monitor.close();
-    marker.close();
+    syncConnection.close();
   }
 }

@@ -63,15 +63,15 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class FillStoreTck {
   /** A duration in milliseconds that outlasts any test. */
-  private static final long LONG = 3_600_000;
+  private static final long LONG_MILLIS = 3_600_000;
 
-  private static final long GRACE = 2 * LONG;
-  private static final long MAX_GRACE = 24 * LONG;
+  private static final long GRACE = 2 * LONG_MILLIS;
+  private static final long MAX_GRACE = 24 * LONG_MILLIS;
 
   /** A duration in milliseconds that a test can wait out. */
-  private static final long SHORT = 40;
+  private static final long SHORT_MILLIS = 40;
 
-  private static final Duration MORE_THAN_SHORT = Duration.ofMillis(SHORT + 20);
+  private static final Duration MORE_THAN_SHORT = Duration.ofMillis(SHORT_MILLIS + 20);
   private static final long PAUSE_MILLIS = 2_000;
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final int MUTATIONS = 250;
@@ -150,7 +150,7 @@ public abstract class FillStoreTck {
               StoredEntry.NO_EPOCH,
               random.nextLong(10_000_000_000L),
               random.nextInt(Integer.MAX_VALUE),
-              negative ? new byte[0] : bytes(random.nextInt(300)));
+              negative ? new byte[0] : randomBytes(random.nextInt(300)));
       assertThat(put(entry)).isEqualTo(PutOutcome.STORED);
       assertSame(readEntry(), entry);
     }
@@ -176,18 +176,18 @@ public abstract class FillStoreTck {
     AcquireReply lease = grant("a");
     assertThat(fill("a", entry(lease, payload))).isEqualTo(FillOutcome.STORED);
     assertThat(readEntry().payload()).isEqualTo(payload);
-    assertThat(requireNonNull(acquire(ask("b")).entry()).payload()).isEqualTo(payload);
+    assertThat(requireNonNull(acquire(requestBy("b")).entry()).payload()).isEqualTo(payload);
   }
 
   @Test
   public final void read_tenYearsToLive_keepsItsTtl() {
     long tenYears = Duration.ofDays(3650).toMillis();
-    assertThat(await(store.put(key, fresh(), tenYears, LONG))).isEqualTo(PutOutcome.STORED);
-    assertThat(ttl(key)).isBetween(tenYears - LONG, tenYears);
+    assertThat(await(store.put(key, fresh(), tenYears, LONG_MILLIS))).isEqualTo(PutOutcome.STORED);
+    assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
     await(store.invalidate(key, 0));
     AcquireReply lease = grant("a");
-    await(store.fill(new FillRequest(key, owner("a"), entry(lease, bytes(3)), tenYears)));
-    assertThat(ttl(key)).isBetween(tenYears - LONG, tenYears);
+    await(store.fill(new FillRequest(key, owner("a"), entry(lease, randomBytes(3)), tenYears)));
+    assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
   }
 
   @Test
@@ -199,10 +199,10 @@ public abstract class FillStoreTck {
     }
     List<StoredEntry> entries = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      StoredEntry entry = fresh(bytes(i));
+      StoredEntry entry = fresh(randomBytes(i));
       entries.add(entry);
       if (i % 3 != 0) {
-        await(store.put(keys.get(i), entry, LONG, LONG));
+        await(store.put(keys.get(i), entry, LONG_MILLIS, LONG_MILLIS));
       }
     }
     harness.console().command("SET", keys.get(1).bytes(), "foreign");
@@ -223,7 +223,7 @@ public abstract class FillStoreTck {
   @Test
   public final void readAll_keyOfAnotherType_isNoValueAndNoErrorForTheOthers() {
     StoreKey other = StoreKey.of("tck:cache:{key}:other");
-    put(fresh(bytes(3)));
+    put(fresh(randomBytes(3)));
     harness.console().command("RPUSH", other.bytes(), "a list");
     List<CompletionStage<ReadReply>> replies = store.readAll(List.of(other, key));
     assertThat(await(replies.get(0))).isNotInstanceOf(ReadReply.Found.class);
@@ -232,7 +232,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void readAll_oneKeyOrNone_isAsGood() {
-    put(fresh(bytes(3)));
+    put(fresh(randomBytes(3)));
     assertThat(store.readAll(List.of())).isEmpty();
     assertThat(await(store.readAll(List.of(key)).get(0))).isInstanceOf(ReadReply.Found.class);
   }
@@ -246,23 +246,23 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_nothingStored_isGrantedWithANewEpoch() {
-    AcquireReply reply = acquire(ask("a").epoch(77));
+    AcquireReply reply = acquire(requestBy("a").epoch(77));
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     assertThat(reply.granted()).isTrue();
     assertNewEpoch(reply);
     assertThat(reply.seq()).isEqualTo(1);
     assertThat(reply.entry()).isNull();
     assertThat(reply.unreadable()).isFalse();
-    assertThat(leaseTtl()).isBetween(GRACE - LONG, GRACE);
+    assertThat(leaseTtl()).isBetween(GRACE - LONG_MILLIS, GRACE);
   }
 
   @Test
   public final void acquire_randomBitsOfAllKinds_makeNewEpochs() {
     for (long epoch :
         new long[] {1, -1, Long.MIN_VALUE | 1, Long.MAX_VALUE, 1L << 53 | 7, 0x8000_0001L}) {
-      AcquireReply reply = acquire(ask("a").epoch(epoch));
+      AcquireReply reply = acquire(requestBy("a").epoch(epoch));
       assertNewEpoch(reply);
-      assertThat(fill("a", entry(reply, bytes(4)))).isEqualTo(FillOutcome.STORED);
+      assertThat(fill("a", entry(reply, randomBytes(4)))).isEqualTo(FillOutcome.STORED);
       assertThat(readEntry().epoch()).isEqualTo(reply.epoch());
       await(store.invalidate(key, 0));
     }
@@ -271,7 +271,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_freshValue_isAHitWithoutALease() {
     put(fresh());
-    AcquireReply reply = acquire(ask("a"));
+    AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.HIT);
     assertSame(requireNonNull(reply.entry()), readEntry());
     assertThat(leaseKey()).isNull();
@@ -280,7 +280,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_staleValue_isGrantedAndTheValueComesAlong() {
     put(stale());
-    AcquireReply reply = acquire(ask("a"));
+    AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(reply.granted()).isTrue();
     assertThat(reply.seq()).isEqualTo(1);
@@ -293,17 +293,17 @@ public abstract class FillStoreTck {
         new StoredEntry(
             false,
             false,
-            store.nowMillis(key) + SHORT,
+            store.nowMillis(key) + SHORT_MILLIS,
             1,
             1,
             StoredEntry.NO_EPOCH,
             0,
             1,
-            bytes(3)));
+            randomBytes(3)));
     Status status = Status.HIT;
     for (int i = 0; i < 1000 && status == Status.HIT; i++) {
       harness.passTime(MORE_THAN_SHORT);
-      status = acquire(ask("a")).status();
+      status = acquire(requestBy("a")).status();
     }
     assertThat(status).isEqualTo(Status.STALE_GRANTED);
   }
@@ -311,34 +311,34 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_leaseOfAnother_isToldToWaitNoLongerThanItLasts() {
     grant("a");
-    AcquireReply reply = acquire(ask("b"));
+    AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.WAIT);
     assertThat(reply.granted()).isFalse();
-    assertThat(reply.leftMillis()).isBetween(1L, LONG);
+    assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
     assertThat(reply.entry()).isNull();
   }
 
   @Test
   public final void acquire_leaseOfAnotherAndStaleValue_getsTheStaleValue() {
     put(stale());
-    acquire(ask("a"));
-    AcquireReply reply = acquire(ask("b"));
+    acquire(requestBy("a"));
+    AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.STALE);
-    assertThat(reply.leftMillis()).isBetween(1L, LONG);
+    assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
     assertSame(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
   public final void acquire_whoeverIsHeldBack_isToldTheEpochOfTheLease() {
-    AcquireReply lease = acquire(ask("a").epoch(7));
-    assertThat(acquire(ask("b").epoch(8)).epoch()).isEqualTo(lease.epoch());
-    release("a", LONG);
-    assertThat(acquire(ask("b").epoch(8)).status()).isEqualTo(Status.COOLDOWN);
-    assertThat(acquire(ask("b").epoch(8)).epoch()).isEqualTo(lease.epoch());
+    AcquireReply lease = acquire(requestBy("a").epoch(7));
+    assertThat(acquire(requestBy("b").epoch(8)).epoch()).isEqualTo(lease.epoch());
+    release("a", LONG_MILLIS);
+    assertThat(acquire(requestBy("b").epoch(8)).status()).isEqualTo(Status.COOLDOWN);
+    assertThat(acquire(requestBy("b").epoch(8)).epoch()).isEqualTo(lease.epoch());
     await(store.invalidate(key, 0));
     put(stale());
-    AcquireReply staleGranted = acquire(ask("c").epoch(9));
-    AcquireReply withStale = acquire(ask("d").epoch(8));
+    AcquireReply staleGranted = acquire(requestBy("c").epoch(9));
+    AcquireReply withStale = acquire(requestBy("d").epoch(8));
     assertThat(withStale.status()).isEqualTo(Status.STALE);
     assertThat(withStale.epoch()).isEqualTo(staleGranted.epoch());
   }
@@ -347,77 +347,82 @@ public abstract class FillStoreTck {
   public final void acquire_valueSeenThatIsToBeReplaced_isGrantedOnceAndFreshForTheOthers() {
     put(fresh());
     StoredEntry seen = readEntry();
-    AcquireReply first = acquire(ask("a").mode(Mode.REPLACE_STALE, seen));
+    AcquireReply first = acquire(requestBy("a").mode(Mode.REPLACE_STALE, seen));
     assertThat(first.status()).isEqualTo(Status.STALE_GRANTED);
     assertSame(requireNonNull(first.entry()), seen);
-    AcquireReply second = acquire(ask("b").mode(Mode.REPLACE_STALE, seen));
+    AcquireReply second = acquire(requestBy("b").mode(Mode.REPLACE_STALE, seen));
     assertThat(second.status()).isEqualTo(Status.FRESH);
-    assertThat(second.leftMillis()).isBetween(1L, LONG);
+    assertThat(second.leftMillis()).isBetween(1L, LONG_MILLIS);
     assertSame(requireNonNull(second.entry()), seen);
-    assertThat(acquire(ask("c")).status()).isEqualTo(Status.HIT);
+    assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.HIT);
   }
 
   @Test
   public final void acquire_valueSeenThatWasReplacedMeanwhile_isAHit() {
     put(fresh());
     StoredEntry seen = readEntry();
-    put(new StoredEntry(false, false, farFuture() + 1, 2, 2, StoredEntry.NO_EPOCH, 0, 1, bytes(5)));
-    assertThat(acquire(ask("a").mode(Mode.REPLACE_STALE, seen)).status()).isEqualTo(Status.HIT);
-    assertThat(acquire(ask("a").mode(Mode.REPLACE_BROKEN, seen)).status()).isEqualTo(Status.HIT);
+    put(
+        new StoredEntry(
+            false, false, farFuture() + 1, 2, 2, StoredEntry.NO_EPOCH, 0, 1, randomBytes(5)));
+    assertThat(acquire(requestBy("a").mode(Mode.REPLACE_STALE, seen)).status())
+        .isEqualTo(Status.HIT);
+    assertThat(acquire(requestBy("a").mode(Mode.REPLACE_BROKEN, seen)).status())
+        .isEqualTo(Status.HIT);
   }
 
   @Test
   public final void acquire_valueSeenThatIsBroken_countsAsMissing() {
     put(fresh());
     StoredEntry seen = readEntry();
-    AcquireReply first = acquire(ask("a").mode(Mode.REPLACE_BROKEN, seen));
+    AcquireReply first = acquire(requestBy("a").mode(Mode.REPLACE_BROKEN, seen));
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertThat(first.entry()).isNull();
-    AcquireReply second = acquire(ask("b").mode(Mode.REPLACE_BROKEN, seen));
+    AcquireReply second = acquire(requestBy("b").mode(Mode.REPLACE_BROKEN, seen));
     assertThat(second.status()).isEqualTo(Status.WAIT);
     assertThat(second.entry()).isNull();
-    assertThat(fill("a", entry(first, bytes(5)))).isEqualTo(FillOutcome.STORED);
-    assertThat(acquire(ask("b").mode(Mode.REPLACE_BROKEN, seen)).status()).isEqualTo(Status.HIT);
+    assertThat(fill("a", entry(first, randomBytes(5)))).isEqualTo(FillOutcome.STORED);
+    assertThat(acquire(requestBy("b").mode(Mode.REPLACE_BROKEN, seen)).status())
+        .isEqualTo(Status.HIT);
   }
 
   @Test
   public final void acquire_forced_isGrantedWhateverIsFresh() {
     put(fresh());
-    AcquireReply reply = acquire(ask("a").mode(Mode.FORCED, null));
+    AcquireReply reply = acquire(requestBy("a").mode(Mode.FORCED, null));
     assertThat(reply.status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(requireNonNull(reply.entry()).payload()).isNotEmpty();
-    assertThat(acquire(ask("b").mode(Mode.FORCED, null)).status()).isEqualTo(Status.FRESH);
+    assertThat(acquire(requestBy("b").mode(Mode.FORCED, null)).status()).isEqualTo(Status.FRESH);
   }
 
   @Test
   public final void acquire_hitForTheHolder_freesItsLease() {
     put(fresh());
-    acquire(ask("a").mode(Mode.FORCED, null));
+    acquire(requestBy("a").mode(Mode.FORCED, null));
     assertThat(leaseKey()).isNotNull();
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.HIT);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HIT);
     assertThat(leaseKey()).isNotNull();
-    assertThat(acquire(ask("a")).status()).isEqualTo(Status.HIT);
+    assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.HIT);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void acquire_sameOwnerAgain_isRecognisedAsAReplay() {
     AcquireReply first = grant("a");
-    AcquireReply again = acquire(ask("a").epoch(99));
+    AcquireReply again = acquire(requestBy("a").epoch(99));
     assertThat(again.status()).isEqualTo(Status.MINE);
     assertThat(again.granted()).isTrue();
     assertThat(again.epoch()).isEqualTo(first.epoch());
     assertThat(again.seq()).isEqualTo(first.seq());
-    assertThat(again.leftMillis()).isBetween(1L, LONG);
-    assertThat(fill("a", entry(again, bytes(3)))).isEqualTo(FillOutcome.STORED);
+    assertThat(again.leftMillis()).isBetween(1L, LONG_MILLIS);
+    assertThat(fill("a", entry(again, randomBytes(3)))).isEqualTo(FillOutcome.STORED);
   }
 
   /** Simulates a client library that resends its pending commands after reconnecting. */
   @Test
   public final void acquire_replayedAfterAnInvalidate_bringsNoEndedEpochBack() {
-    AcquireBuilder asked = ask("a");
+    AcquireBuilder asked = requestBy("a");
     AcquireReply lease = acquire(asked);
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     await(store.invalidate(key, 0));
     AcquireReply again = acquire(asked);
     assertThat(again.status()).isEqualTo(Status.GRANTED);
@@ -428,9 +433,9 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_replayedAfterAPut_bringsNoEndedEpochBack() {
-    AcquireBuilder asked = ask("a").mode(Mode.FORCED, null);
+    AcquireBuilder asked = requestBy("a").mode(Mode.FORCED, null);
     AcquireReply lease = acquire(asked);
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     StoredEntry newer = fresh();
     put(newer);
     assertThat(acquire(asked).status()).isEqualTo(Status.STALE_GRANTED);
@@ -441,23 +446,23 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_replayAfterTheDegradedLoad_keepsItsOwnSeq() {
     AcquireReply first = grant("a");
-    assertThat(acquire(ask("b").degraded()).seq()).isEqualTo(2);
-    assertThat(acquire(ask("a")).seq()).isEqualTo(first.seq());
+    assertThat(acquire(requestBy("b").degraded()).seq()).isEqualTo(2);
+    assertThat(acquire(requestBy("a")).seq()).isEqualTo(first.seq());
   }
 
   @Test
   public final void acquire_replayWithShorterLease_shortensNothing() {
     grant("a");
-    acquire(ask("a").lease(SHORT, 2 * SHORT));
-    assertThat(acquire(ask("b")).leftMillis()).isGreaterThan(SHORT);
-    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG);
+    acquire(requestBy("a").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
+    assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
+    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG_MILLIS);
   }
 
   @Test
   public final void acquire_leaseRanOut_isGrantedInTheSameEpochWithTheNextSeq() {
-    AcquireReply first = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
-    AcquireReply second = acquire(ask("b").lease(SHORT, GRACE).epoch(99));
+    AcquireReply second = acquire(requestBy("b").lease(SHORT_MILLIS, GRACE).epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(2);
@@ -467,19 +472,19 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_graceRanOut_beginsANewEpoch() {
-    assertNewEpoch(acquire(ask("a").epoch(1).lease(SHORT, SHORT + 10)));
+    assertNewEpoch(acquire(requestBy("a").epoch(1).lease(SHORT_MILLIS, SHORT_MILLIS + 10)));
     harness.passTime(MORE_THAN_SHORT);
-    AcquireReply second = acquire(ask("b").epoch(2));
+    AcquireReply second = acquire(requestBy("b").epoch(2));
     assertNewEpoch(second);
     assertThat(second.seq()).isEqualTo(1);
   }
 
   @Test
   public final void acquire_graceOfANewGrant_shortensNothing() {
-    acquire(ask("a").lease(SHORT, GRACE));
+    acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
-    acquire(ask("b").lease(SHORT, 2 * SHORT));
-    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG);
+    acquire(requestBy("b").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
+    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG_MILLIS);
   }
 
   @Test
@@ -487,7 +492,7 @@ public abstract class FillStoreTck {
     FillStore other = open(harness.environment());
     List<CompletionStage<AcquireReply>> all = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
-      all.add((i % 2 == 0 ? store : other).acquire(ask("many-" + i).build()));
+      all.add((i % 2 == 0 ? store : other).acquire(requestBy("many-" + i).build()));
     }
     List<Status> statuses = all.stream().map(stage -> await(stage).status()).toList();
     assertThat(statuses.stream().filter(status -> status == Status.GRANTED)).hasSize(1);
@@ -501,8 +506,8 @@ public abstract class FillStoreTck {
     long now = store.nowMillis(key);
     harness
         .console()
-        .command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(now + 3 * LONG, 16));
-    AcquireReply second = acquire(ask("b"));
+        .command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(now + 3 * LONG_MILLIS, 16));
+    AcquireReply second = acquire(requestBy("b"));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(2);
@@ -511,7 +516,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_leaseLongerThanTheAskers_isLiveAllTheSame() {
     grant("a");
-    assertThat(acquire(ask("b").lease(SHORT, GRACE)).status()).isEqualTo(Status.WAIT);
+    assertThat(acquire(requestBy("b").lease(SHORT_MILLIS, GRACE)).status()).isEqualTo(Status.WAIT);
   }
 
   @Test
@@ -519,7 +524,7 @@ public abstract class FillStoreTck {
     grant("warm-up");
     await(store.invalidate(key, 0));
     harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
-    AcquireReply reply = acquire(ask("a").validFor(20));
+    AcquireReply reply = acquire(requestBy("a").validFor(20));
     assertThat(reply.status()).isEqualTo(Status.TOO_LATE);
     assertThat(reply.granted()).isFalse();
     assertThat(leaseKey()).isNull();
@@ -530,13 +535,13 @@ public abstract class FillStoreTck {
   @Test
   public final void degraded_oncePerLease_othersGoOnWaiting() {
     AcquireReply holder = grant("a");
-    AcquireReply degraded = acquire(ask("b").degraded());
+    AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
     assertThat(degraded.granted()).isFalse();
     assertThat(degraded.epoch()).isEqualTo(holder.epoch());
     assertThat(degraded.seq()).isEqualTo(2);
-    assertThat(acquire(ask("c").degraded()).status()).isEqualTo(Status.WAIT);
-    AcquireReply replay = acquire(ask("b").degraded());
+    assertThat(acquire(requestBy("c").degraded()).status()).isEqualTo(Status.WAIT);
+    AcquireReply replay = acquire(requestBy("b").degraded());
     assertThat(replay.status()).isEqualTo(Status.DEGRADED);
     assertThat(replay.seq()).isEqualTo(2);
   }
@@ -544,35 +549,35 @@ public abstract class FillStoreTck {
   @Test
   public final void degraded_nextLease_allowsTheNextOne() {
     grant("a");
-    assertThat(acquire(ask("b").degraded()).status()).isEqualTo(Status.DEGRADED);
-    long past = store.nowMillis(key) - LONG;
+    assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.DEGRADED);
+    long past = store.nowMillis(key) - LONG_MILLIS;
     harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(past, 16));
     AcquireReply next = grant("c");
-    AcquireReply degraded = acquire(ask("d").degraded());
+    AcquireReply degraded = acquire(requestBy("d").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
     assertThat(degraded.seq()).isEqualTo(next.seq() + 1);
   }
 
   @Test
   public final void degraded_nobodyHoldsTheLease_isGrantedAsUsual() {
-    assertThat(acquire(ask("a").degraded()).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(requestBy("a").degraded()).status()).isEqualTo(Status.GRANTED);
   }
 
   @Test
   public final void degraded_duringTheCoolDown_isNoWayAroundIt() {
     grant("a");
-    assertThat(release("a", LONG)).isTrue();
-    assertThat(acquire(ask("b").degraded()).status()).isEqualTo(Status.COOLDOWN);
+    assertThat(release("a", LONG_MILLIS)).isTrue();
+    assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.COOLDOWN);
   }
 
   @Test
   public final void degraded_fill_isStoredAndLeavesTheHolderAlone() {
     AcquireReply holder = grant("a");
-    AcquireReply degraded = acquire(ask("b").degraded());
-    assertThat(fill("b", entry(degraded, bytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
+    AcquireReply degraded = acquire(requestBy("b").degraded());
+    assertThat(fill("b", entry(degraded, randomBytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseOwner()).isEqualTo(owner("a"));
-    assertThat(fill("a", entry(holder, bytes(7)))).isEqualTo(FillOutcome.SUPERSEDED);
+    assertThat(fill("a", entry(holder, randomBytes(7)))).isEqualTo(FillOutcome.SUPERSEDED);
     assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseKey()).isNull();
   }
@@ -582,17 +587,17 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_underItsLease_storesAndFreesIt() {
     AcquireReply lease = grant("a");
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
     assertSame(readEntry(), entry);
-    assertThat(ttl(key)).isBetween(1L, LONG);
+    assertThat(ttl(key)).isBetween(1L, LONG_MILLIS);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void fill_replayed_isStoredOnce() {
     AcquireReply lease = grant("a");
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
     assertSame(readEntry(), entry);
@@ -602,7 +607,7 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_replayedAfterAnInvalidate_storesNothing() {
     AcquireReply lease = grant("a");
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     await(store.invalidate(key, 0));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.INVALIDATED);
@@ -611,10 +616,10 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_replayedAfterTheNextFill_changesNothing() {
-    StoredEntry first = entry(grant("a"), bytes(9));
+    StoredEntry first = entry(grant("a"), randomBytes(9));
     fill("a", first);
-    AcquireReply lease = acquire(ask("b").mode(Mode.FORCED, null).epoch(5));
-    StoredEntry second = entry(lease, bytes(8));
+    AcquireReply lease = acquire(requestBy("b").mode(Mode.FORCED, null).epoch(5));
+    StoredEntry second = entry(lease, randomBytes(8));
     assertThat(fill("a", first)).isEqualTo(FillOutcome.STORED);
     assertSame(readEntry(), first);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
@@ -625,9 +630,9 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_laterThanItsLease_isStored() {
-    AcquireReply lease = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
     assertSame(readEntry(), entry);
     assertThat(leaseKey()).isNull();
@@ -635,23 +640,23 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_lateWithANewerOwner_isStoredAndLeavesThatAlone() {
-    AcquireReply first = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
     AcquireReply second = grant("b");
-    assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
-    StoredEntry newer = entry(second, bytes(8));
+    StoredEntry newer = entry(second, randomBytes(8));
     assertThat(fill("b", newer)).isEqualTo(FillOutcome.STORED);
     assertSame(readEntry(), newer);
   }
 
   @Test
   public final void fill_lateReplayed_isRecognised() {
-    AcquireReply first = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
     grant("b");
-    StoredEntry late = entry(first, bytes(9));
+    StoredEntry late = entry(first, randomBytes(9));
     fill("a", late);
     assertThat(fill("a", late)).isEqualTo(FillOutcome.STORED);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
@@ -661,18 +666,18 @@ public abstract class FillStoreTck {
   public final void fill_afterItsRelease_isStoredLateWithoutANewerOwner() {
     AcquireReply lease = grant("a");
     assertThat(await(store.releaseEarly(key, owner("a"), GRACE))).isTrue();
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
   }
 
   @Test
   public final void fill_lowerSeqThanStored_isSuperseded() {
-    AcquireReply first = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
     AcquireReply second = grant("b");
-    StoredEntry newer = entry(second, bytes(8));
+    StoredEntry newer = entry(second, randomBytes(8));
     fill("b", newer);
-    assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.SUPERSEDED);
+    assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.SUPERSEDED);
     assertSame(readEntry(), newer);
   }
 
@@ -680,44 +685,44 @@ public abstract class FillStoreTck {
   public final void fill_afterAnInvalidate_storesNothing() {
     AcquireReply lease = grant("a");
     await(store.invalidate(key, 0));
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void fill_afterAnInvalidateAndANewLease_storesNothingAndLeavesThatAlone() {
-    AcquireReply first = acquire(ask("a").epoch(1));
+    AcquireReply first = acquire(requestBy("a").epoch(1));
     await(store.invalidate(key, 0));
-    AcquireReply second = acquire(ask("b").epoch(2));
+    AcquireReply second = acquire(requestBy("b").epoch(2));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
-    assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
-    assertThat(fill("b", entry(second, bytes(8)))).isEqualTo(FillOutcome.STORED);
+    assertThat(fill("b", entry(second, randomBytes(8)))).isEqualTo(FillOutcome.STORED);
   }
 
   @Test
   public final void fill_afterAnExpire_storesNothing() {
     put(fresh());
-    AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
+    AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
     await(store.expire(key, 0));
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(readEntry().payload()).hasSize(3);
   }
 
   @Test
   public final void fill_afterTheGrace_storesNothing() {
-    AcquireReply lease = acquire(ask("a").lease(SHORT, SHORT + 10));
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, SHORT_MILLIS + 10));
     harness.passTime(MORE_THAN_SHORT);
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
   }
 
   @Test
   public final void fill_underAForeignOwner_neverFreesTheLease() {
     AcquireReply lease = grant("a");
-    fill("somebody else", entry(lease, bytes(9)));
+    fill("somebody else", entry(lease, randomBytes(9)));
     assertThat(leaseOwner()).isEqualTo(owner("a"));
   }
 
@@ -728,7 +733,7 @@ public abstract class FillStoreTck {
     StoredEntry entry = fresh();
     assertThat(put(entry)).isEqualTo(PutOutcome.STORED);
     assertSame(readEntry(), entry);
-    assertThat(ttl(key)).isBetween(1L, LONG);
+    assertThat(ttl(key)).isBetween(1L, LONG_MILLIS);
     assertThat(leaseKey()).isNull();
   }
 
@@ -738,19 +743,19 @@ public abstract class FillStoreTck {
     StoredEntry entry = fresh();
     put(entry);
     assertThat(leaseKey()).isNull();
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertSame(readEntry(), entry);
   }
 
   @Test
   public final void put_holdOff_stays() {
-    await(store.invalidate(key, LONG));
+    await(store.invalidate(key, LONG_MILLIS));
     StoredEntry entry = fresh();
     put(entry);
     assertSame(readEntry(), entry);
-    AcquireReply reply = acquire(ask("a").mode(Mode.FORCED, null));
+    AcquireReply reply = acquire(requestBy("a").mode(Mode.FORCED, null));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
-    assertThat(reply.leftMillis()).isBetween(LONG / 2, LONG);
+    assertThat(reply.leftMillis()).isBetween(LONG_MILLIS / 2, LONG_MILLIS);
   }
 
   @Test
@@ -758,7 +763,8 @@ public abstract class FillStoreTck {
     StoredEntry entry = fresh();
     put(entry);
     harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
-    assertThat(await(store.put(key, fresh(bytes(30)), LONG, 20))).isEqualTo(PutOutcome.TOO_LATE);
+    assertThat(await(store.put(key, fresh(randomBytes(30)), LONG_MILLIS, 20)))
+        .isEqualTo(PutOutcome.TOO_LATE);
     assertSame(readEntry(), entry);
   }
 
@@ -775,9 +781,9 @@ public abstract class FillStoreTck {
 
   @Test
   public final void invalidate_lease_isNobodysAndTheNextEpochBegins() {
-    assertNewEpoch(acquire(ask("a").epoch(1)));
+    assertNewEpoch(acquire(requestBy("a").epoch(1)));
     await(store.invalidate(key, 0));
-    AcquireReply next = acquire(ask("b").epoch(2));
+    AcquireReply next = acquire(requestBy("b").epoch(2));
     assertThat(next.status()).isEqualTo(Status.GRANTED);
     assertNewEpoch(next);
     assertThat(next.seq()).isEqualTo(1);
@@ -786,38 +792,40 @@ public abstract class FillStoreTck {
   @Test
   public final void invalidate_withHoldOff_nobodyMayStoreUntilItIsOver() {
     put(fresh());
-    await(store.invalidate(key, LONG));
-    AcquireReply reply = acquire(ask("a"));
+    await(store.invalidate(key, LONG_MILLIS));
+    AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
     assertThat(reply.granted()).isFalse();
-    assertThat(reply.leftMillis()).isBetween(1L, LONG);
+    assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
     assertThat(reply.entry()).isNull();
-    assertThat(acquire(ask("b").degraded()).status()).isEqualTo(Status.HOLDOFF);
-    assertThat(leaseTtl()).isBetween(1L, LONG);
+    assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.HOLDOFF);
+    assertThat(leaseTtl()).isBetween(1L, LONG_MILLIS);
   }
 
   @Test
   public final void invalidate_holdOffThatIsOver_letsTheNextOneLoad() {
-    await(store.invalidate(key, SHORT));
+    await(store.invalidate(key, SHORT_MILLIS));
     harness.passTime(MORE_THAN_SHORT);
-    assertThat(acquire(ask("a")).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.GRANTED);
   }
 
   @Test
   public final void invalidate_twoHoldOffs_theLaterOneStays() {
-    await(store.invalidate(key, LONG));
-    await(store.invalidate(key, SHORT));
+    await(store.invalidate(key, LONG_MILLIS));
+    await(store.invalidate(key, SHORT_MILLIS));
     await(store.invalidate(key, 0));
-    await(store.expire(key, SHORT));
-    assertThat(acquire(ask("a")).leftMillis()).isBetween(LONG / 2, LONG);
-    await(store.invalidate(key, 2 * LONG));
-    assertThat(acquire(ask("a")).leftMillis()).isBetween(LONG + LONG / 2, 2 * LONG);
+    await(store.expire(key, SHORT_MILLIS));
+    assertThat(acquire(requestBy("a")).leftMillis()).isBetween(LONG_MILLIS / 2, LONG_MILLIS);
+    await(store.invalidate(key, 2 * LONG_MILLIS));
+    assertThat(acquire(requestBy("a")).leftMillis())
+        .isBetween(LONG_MILLIS + LONG_MILLIS / 2, 2 * LONG_MILLIS);
   }
 
   @Test
   public final void expire_value_isStaleWithItsPayloadAndItsTtl() {
     StoredEntry before =
-        new StoredEntry(false, true, farFuture(), 123, 45, StoredEntry.NO_EPOCH, 0, 7, bytes(900));
+        new StoredEntry(
+            false, true, farFuture(), 123, 45, StoredEntry.NO_EPOCH, 0, 7, randomBytes(900));
     put(before);
     long ttl = ttl(key);
     await(store.expire(key, 0));
@@ -828,8 +836,8 @@ public abstract class FillStoreTck {
     assertThat(after.loadMillis()).isEqualTo(45);
     assertThat(after.schemaVersion()).isEqualTo(7);
     assertThat(after.epoch()).isEqualTo(StoredEntry.NO_EPOCH);
-    assertThat(ttl(key)).isBetween(ttl - LONG / 2, ttl);
-    AcquireReply reply = acquire(ask("a"));
+    assertThat(ttl(key)).isBetween(ttl - LONG_MILLIS / 2, ttl);
+    AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(requireNonNull(reply.entry()).payload()).isEqualTo(before.payload());
   }
@@ -837,7 +845,7 @@ public abstract class FillStoreTck {
   @Test
   public final void expire_filledValue_losesItsEpoch() {
     AcquireReply lease = grant("a");
-    StoredEntry entry = entry(lease, bytes(9));
+    StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     await(store.expire(key, 0));
     assertThat(readEntry().epoch()).isEqualTo(StoredEntry.NO_EPOCH);
@@ -858,15 +866,15 @@ public abstract class FillStoreTck {
     AcquireReply lease = grant("a");
     await(store.expire(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(harness.console().snapshot()).isEmpty();
   }
 
   @Test
   public final void expire_withHoldOff_servesTheStaleValue() {
     put(fresh());
-    await(store.expire(key, LONG));
-    AcquireReply reply = acquire(ask("a"));
+    await(store.expire(key, LONG_MILLIS));
+    AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
     assertThat(requireNonNull(reply.entry()).payload()).hasSize(3);
   }
@@ -875,38 +883,39 @@ public abstract class FillStoreTck {
 
   @Test
   public final void extend_ownLease_lastsItsFullLengthFromNow() {
-    AcquireReply lease = acquire(ask("a").lease(SHORT, 2 * LONG));
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, 2 * LONG_MILLIS));
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
     harness.passTime(MORE_THAN_SHORT);
-    AcquireReply other = acquire(ask("b"));
+    AcquireReply other = acquire(requestBy("b"));
     assertThat(other.status()).isEqualTo(Status.WAIT);
-    assertThat(other.leftMillis()).isBetween(LONG / 2, LONG);
-    assertThat(acquire(ask("a")).status()).isEqualTo(Status.MINE);
+    assertThat(other.leftMillis()).isBetween(LONG_MILLIS / 2, LONG_MILLIS);
+    assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.MINE);
   }
 
   @Test
   public final void extend_ownLeaseThatRanOut_isLiveAgain() {
-    AcquireReply lease = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.WAIT);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
   }
 
   @Test
   public final void extend_shorter_shortensNeitherLeaseNorRecord() {
     AcquireReply lease = grant("a");
-    assertThat(extend("a", lease, SHORT, 2 * SHORT)).isEqualTo(ExtendOutcome.EXTENDED);
-    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG);
+    assertThat(extend("a", lease, SHORT_MILLIS, 2 * SHORT_MILLIS))
+        .isEqualTo(ExtendOutcome.EXTENDED);
+    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG_MILLIS);
     harness.passTime(MORE_THAN_SHORT);
-    assertThat(acquire(ask("b")).leftMillis()).isGreaterThan(SHORT);
+    assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
   }
 
   @Test
   public final void extend_leaseOfANewerOwner_isLost() {
-    AcquireReply lease = acquire(ask("a").lease(SHORT, GRACE));
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
     harness.passTime(MORE_THAN_SHORT);
     grant("b");
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.LOST);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.LOST);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
   }
 
@@ -914,37 +923,37 @@ public abstract class FillStoreTck {
   public final void extend_releasedLease_isLost() {
     AcquireReply lease = grant("a");
     await(store.releaseEarly(key, owner("a"), GRACE));
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.LOST);
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.GRANTED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.LOST);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
   }
 
   @Test
   public final void extend_leaseThatIsGone_isInvalidatedAndNeverRecreated() {
     AcquireReply lease = grant("a");
     await(store.invalidate(key, 0));
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(harness.console().snapshot()).isEmpty();
 
     AcquireReply second = grant("b");
-    fill("b", entry(second, bytes(9)));
-    assertThat(extend("b", second, LONG, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    fill("b", entry(second, randomBytes(9)));
+    assertThat(extend("b", second, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void extend_afterAnInvalidateWithHoldOff_isInvalidated() {
     AcquireReply lease = grant("a");
-    await(store.invalidate(key, LONG));
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.HOLDOFF);
+    await(store.invalidate(key, LONG_MILLIS));
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HOLDOFF);
   }
 
   @Test
   public final void extend_otherEpoch_isInvalidated() {
-    AcquireReply lease = acquire(ask("a").epoch(1));
+    AcquireReply lease = acquire(requestBy("a").epoch(1));
     await(store.invalidate(key, 0));
-    acquire(ask("b").epoch(2));
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    acquire(requestBy("b").epoch(2));
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
   }
 
@@ -953,10 +962,10 @@ public abstract class FillStoreTck {
   @Test
   public final void release_ownLease_isFreeAtOnceWithEpochAndSeqKept() {
     AcquireReply first = grant("a");
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.WAIT);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
     assertThat(release("a", 0)).isTrue();
-    assertThat(leaseTtl()).isBetween(GRACE - LONG, GRACE);
-    AcquireReply second = acquire(ask("b").epoch(99));
+    assertThat(leaseTtl()).isBetween(GRACE - LONG_MILLIS, GRACE);
+    AcquireReply second = acquire(requestBy("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(first.seq() + 1);
@@ -967,25 +976,26 @@ public abstract class FillStoreTck {
     AcquireReply lease = grant("a");
     assertThat(release("a", 0)).isTrue();
     // A store may keep the record or delete it.
-    assertThat(extend("a", lease, LONG, GRACE)).isIn(ExtendOutcome.LOST, ExtendOutcome.INVALIDATED);
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.GRANTED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE))
+        .isIn(ExtendOutcome.LOST, ExtendOutcome.INVALIDATED);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
   }
 
   @Test
   public final void release_secondGrant_letsTheFirstLoadFill() {
-    AcquireReply first = grant("a", SHORT, GRACE);
+    AcquireReply first = grant("a", SHORT_MILLIS, GRACE);
     harness.passTime(MORE_THAN_SHORT);
     grant("b");
     assertThat(release("b", 0)).isTrue();
-    assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
   }
 
   @Test
   public final void release_besideADegradedLoad_letsThatLoadFill() {
     grant("a");
-    AcquireReply degraded = acquire(ask("b").degraded());
+    AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(release("a", 0)).isTrue();
-    assertThat(fill("b", entry(degraded, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fill("b", entry(degraded, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
   }
 
   @Test
@@ -1008,44 +1018,44 @@ public abstract class FillStoreTck {
   @Test
   public final void release_leaseOfAnother_isLeftAlone() {
     grant("a");
-    assertThat(release("b", LONG)).isFalse();
+    assertThat(release("b", LONG_MILLIS)).isFalse();
     assertThat(leaseOwner()).isEqualTo(owner("a"));
-    assertThat(acquire(ask("c")).status()).isEqualTo(Status.WAIT);
+    assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.WAIT);
   }
 
   @Test
   public final void release_nothingHeld_leavesNothing() {
-    assertThat(release("a", LONG)).isFalse();
+    assertThat(release("a", LONG_MILLIS)).isFalse();
     assertThat(harness.console().snapshot()).isEmpty();
   }
 
   @Test
   public final void release_withCoolDown_holdsBackTheNextOne() {
     grant("a");
-    assertThat(release("a", LONG)).isTrue();
-    AcquireReply reply = acquire(ask("b"));
+    assertThat(release("a", LONG_MILLIS)).isTrue();
+    AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.COOLDOWN);
-    assertThat(reply.leftMillis()).isBetween(1L, LONG);
-    assertThat(acquire(ask("a")).status()).isEqualTo(Status.COOLDOWN);
+    assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
+    assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.COOLDOWN);
   }
 
   @Test
   public final void release_withCoolDownAndStaleValue_holdsBackAndTellsTheValue() {
     put(stale());
-    acquire(ask("a"));
-    release("a", LONG);
-    AcquireReply reply = acquire(ask("b"));
+    acquire(requestBy("a"));
+    release("a", LONG_MILLIS);
+    AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.COOLDOWN);
-    assertThat(reply.leftMillis()).isBetween(1L, LONG);
+    assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
     assertSame(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
   public final void release_coolDownThatIsOver_grantsInTheSameEpochWithTheNextSeq() {
     AcquireReply first = grant("a");
-    release("a", SHORT);
+    release("a", SHORT_MILLIS);
     harness.passTime(MORE_THAN_SHORT);
-    AcquireReply second = acquire(ask("b").epoch(99));
+    AcquireReply second = acquire(requestBy("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(2);
@@ -1053,9 +1063,9 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_coolDownLongerThanTheGrace_keepsTheRecordAsLong() {
-    grant("a", SHORT, LONG);
-    assertThat(await(store.release(key, owner("a"), 4 * LONG, LONG))).isTrue();
-    assertThat(leaseTtl()).isBetween(3 * LONG, 4 * LONG);
+    grant("a", SHORT_MILLIS, LONG_MILLIS);
+    assertThat(await(store.release(key, owner("a"), 4 * LONG_MILLIS, LONG_MILLIS))).isTrue();
+    assertThat(leaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
   }
 
   // Out of memory
@@ -1064,36 +1074,37 @@ public abstract class FillStoreTck {
   public final void outOfMemory_fill_isRefusedAndTheLeaseCanBeReleased() {
     AcquireReply lease = grant("a");
     outOfMemory(true);
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.REFUSED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.REFUSED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
-    assertThat(release("a", LONG)).isTrue();
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.COOLDOWN);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    assertThat(release("a", LONG_MILLIS)).isTrue();
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.COOLDOWN);
   }
 
   @Test
   public final void outOfMemory_acquire_isNoLeaseWithTheStaleValue() {
     put(stale());
     outOfMemory(true);
-    AcquireReply reply = acquire(ask("a"));
+    AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.NO_LEASE);
     assertThat(reply.granted()).isFalse();
     assertSame(requireNonNull(reply.entry()), readEntry());
     assertThat(leaseKey()).isNull();
     outOfMemory(false);
-    assertThat(acquire(ask("a")).status()).isEqualTo(Status.STALE_GRANTED);
+    assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.STALE_GRANTED);
   }
 
   @Test
   public final void outOfMemory_knownStates_areStillTold() {
     grant("a");
     StoreKey other = StoreKey.of("tck:cache:other");
-    await(store.put(other, fresh(), LONG, LONG));
+    await(store.put(other, fresh(), LONG_MILLIS, LONG_MILLIS));
     outOfMemory(true);
-    assertThat(acquire(ask("a")).status()).isEqualTo(Status.MINE);
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.WAIT);
-    assertThat(acquire(ask("c").degraded()).status()).isIn(Status.WAIT, Status.DEGRADED);
-    assertThat(await(store.acquire(ask("d").on(other).build())).status()).isEqualTo(Status.HIT);
+    assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.MINE);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
+    assertThat(acquire(requestBy("c").degraded()).status()).isIn(Status.WAIT, Status.DEGRADED);
+    assertThat(await(store.acquire(requestBy("d").on(other).build())).status())
+        .isEqualTo(Status.HIT);
     assertThat(await(store.read(other))).isInstanceOf(ReadReply.Found.class);
   }
 
@@ -1101,30 +1112,32 @@ public abstract class FillStoreTck {
   public final void outOfMemory_put_isRefusedAndChangesNothing() {
     StoredEntry entry = fresh();
     put(entry);
-    AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
+    AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
     outOfMemory(true);
-    assertThat(await(store.put(key, fresh(bytes(30)), LONG, LONG))).isEqualTo(PutOutcome.REFUSED);
+    assertThat(await(store.put(key, fresh(randomBytes(30)), LONG_MILLIS, LONG_MILLIS)))
+        .isEqualTo(PutOutcome.REFUSED);
     assertSame(readEntry(), entry);
     outOfMemory(false);
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED);
   }
 
   @Test
   public final void outOfMemory_invalidateAndExpire_areNeverRefused() {
     StoreKey other = StoreKey.of("tck:cache:other");
     put(fresh());
-    await(store.put(other, fresh(), LONG, LONG));
-    AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
+    await(store.put(other, fresh(), LONG_MILLIS, LONG_MILLIS));
+    AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
     outOfMemory(true);
-    await(store.invalidate(key, LONG));
-    await(store.expire(other, LONG));
+    await(store.invalidate(key, LONG_MILLIS));
+    await(store.expire(other, LONG_MILLIS));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.HOLDOFF);
-    assertThat(await(store.acquire(ask("b").on(other).build())).status()).isEqualTo(Status.HOLDOFF);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HOLDOFF);
+    assertThat(await(store.acquire(requestBy("b").on(other).build())).status())
+        .isEqualTo(Status.HOLDOFF);
     assertThat(((ReadReply.Found) await(store.read(other))).entry().softExpiryMillis())
         .isLessThan(farFuture());
     outOfMemory(false);
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
   }
 
   // Read-only replicas
@@ -1134,24 +1147,26 @@ public abstract class FillStoreTck {
     assumeTrue(harness.hasReplicaOf(), "no server here can be made a replica");
     StoredEntry entry = fresh();
     put(entry);
-    AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
+    AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
     harness.console().command("REPLICAOF", "127.0.0.1", "1");
     try {
       assertSame(readEntry(), entry);
-      assertThat(acquire(ask("b")).status()).isEqualTo(Status.HIT);
+      assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HIT);
       assertRejected(
-          () -> store.fill(new FillRequest(key, owner("a"), entry(lease, bytes(9)), LONG)));
-      assertRejected(() -> store.put(key, fresh(), LONG, LONG));
+          () ->
+              store.fill(
+                  new FillRequest(key, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
+      assertRejected(() -> store.put(key, fresh(), LONG_MILLIS, LONG_MILLIS));
       assertRejected(() -> store.invalidate(key, 0));
       assertRejected(() -> store.expire(key, 0));
-      assertRejected(() -> store.extend(key, owner("a"), lease.epoch(), LONG, GRACE));
+      assertRejected(() -> store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE));
       assertRejected(() -> store.release(key, owner("a"), 0, GRACE));
-      assertRejected(() -> store.acquire(ask("c").on(StoreKey.of("tck:none")).build()));
+      assertRejected(() -> store.acquire(requestBy("c").on(StoreKey.of("tck:none")).build()));
       assertSame(readEntry(), entry);
     } finally {
       harness.console().command("REPLICAOF", "NO", "ONE");
     }
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED);
   }
 
   private void assertRejected(Supplier<CompletionStage<?>> operation) {
@@ -1172,13 +1187,13 @@ public abstract class FillStoreTck {
     foreign.add("PDK1".getBytes(UTF_8));
     foreign.add("{\"json\": true}".getBytes(UTF_8));
     foreign.add(new byte[99]);
-    foreign.add(bytes(500));
+    foreign.add(randomBytes(500));
     byte[] otherVersion = storedBytes(fresh());
     otherVersion[3] = '2';
     foreign.add(otherVersion);
     foreign.add(Arrays.copyOf(storedBytes(fresh()), 98));
     for (byte[] each : foreign) {
-      harness.console().command("SET", key.bytes(), each, "PX", LONG);
+      harness.console().command("SET", key.bytes(), each, "PX", LONG_MILLIS);
       assertUnreadableAndReplaceable();
     }
   }
@@ -1206,12 +1221,12 @@ public abstract class FillStoreTck {
 
   private void assertUnreadableAndReplaceable() {
     assertThat(read()).isInstanceOf(ReadReply.Unreadable.class);
-    AcquireReply lease = acquire(ask("a"));
+    AcquireReply lease = acquire(requestBy("a"));
     assertThat(lease.status()).isEqualTo(Status.GRANTED);
     assertThat(lease.unreadable()).isTrue();
     assertThat(lease.entry()).isNull();
-    assertThat(acquire(ask("b")).unreadable()).isTrue();
-    StoredEntry entry = entry(lease, bytes(9));
+    assertThat(acquire(requestBy("b")).unreadable()).isTrue();
+    StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
     assertSame(readEntry(), entry);
     await(store.invalidate(key, 0));
@@ -1219,13 +1234,13 @@ public abstract class FillStoreTck {
 
   @Test
   public final void garbage_inPlaceOfTheLease_isNoLease() {
-    acquire(ask("a"));
+    acquire(requestBy("a"));
     StoreKey lease = requireNonNull(leaseKey());
     await(store.invalidate(key, 0));
 
     harness.console().command("RPUSH", lease.bytes(), "x");
-    harness.console().command("PEXPIRE", lease.bytes(), LONG);
-    AcquireReply first = acquire(ask("b").epoch(3));
+    harness.console().command("PEXPIRE", lease.bytes(), LONG_MILLIS);
+    AcquireReply first = acquire(requestBy("b").epoch(3));
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertNewEpoch(first);
     assertThat(leaseTtl()).isBetween(1L, GRACE);
@@ -1234,7 +1249,7 @@ public abstract class FillStoreTck {
     for (String malformed :
         List.of("", "x", owner("b"), owner("b") + " -1 ? zz 1e9 5", "-".repeat(146))) {
       harness.console().command("SET", lease.bytes(), malformed);
-      AcquireReply second = acquire(ask("c").epoch(4));
+      AcquireReply second = acquire(requestBy("c").epoch(4));
       assertThat(second.status()).isEqualTo(Status.GRANTED);
       assertNewEpoch(second);
       assertThat(second.seq()).isEqualTo(1);
@@ -1245,31 +1260,31 @@ public abstract class FillStoreTck {
 
   @Test
   public final void garbage_eachByteOfTheLeaseRecord_isJudgedByItsForm() {
-    acquire(ask("a"));
+    acquire(requestBy("a"));
     byte[] record = leaseRecord().getBytes(ISO_8859_1);
     byte[] name = requireLeaseKey();
     for (int at = 0; at < record.length; at++) {
       byte[] broken = record.clone();
       broken[at] = '~';
-      harness.console().command("SET", name, broken, "PX", LONG);
-      AcquireReply reply = acquire(ask("b").epoch(5));
+      harness.console().command("SET", name, broken, "PX", LONG_MILLIS);
+      AcquireReply reply = acquire(requestBy("b").epoch(5));
       assertThat(reply.status()).as("byte %s", at).isEqualTo(Status.GRANTED);
       assertNewEpoch(reply);
       await(store.invalidate(key, 0));
     }
-    harness.console().command("SET", name, record, "PX", LONG);
-    assertThat(acquire(ask("b").epoch(5)).status()).isEqualTo(Status.WAIT);
+    harness.console().command("SET", name, record, "PX", LONG_MILLIS);
+    assertThat(acquire(requestBy("b").epoch(5)).status()).isEqualTo(Status.WAIT);
   }
 
   @Test
   public final void lease_recordWithMoreFields_isReadAndKeepsThem() {
-    AcquireReply lease = acquire(ask("a"));
+    AcquireReply lease = acquire(requestBy("a"));
     harness.console().command("APPEND", requireLeaseKey(), " more");
-    assertThat(acquire(ask("b")).status()).isEqualTo(Status.WAIT);
-    assertThat(await(store.extend(key, owner("a"), lease.epoch(), LONG, GRACE)))
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
+    assertThat(await(store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE)))
         .isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(leaseRecord()).endsWith(" more");
-    assertThat(fill("a", entry(lease, bytes(3)))).isEqualTo(FillOutcome.STORED);
+    assertThat(fill("a", entry(lease, randomBytes(3)))).isEqualTo(FillOutcome.STORED);
   }
 
   @Test
@@ -1294,10 +1309,10 @@ public abstract class FillStoreTck {
 
   private void assertParsedAlike(byte[] bytes) {
     String described = "seed " + SEED + ", bytes " + new String(bytes, ISO_8859_1);
-    harness.console().command("SET", key.bytes(), bytes, "PX", LONG);
+    harness.console().command("SET", key.bytes(), bytes, "PX", LONG_MILLIS);
 
     ReadReply byReader = read();
-    AcquireReply byScript = acquire(ask("a"));
+    AcquireReply byScript = acquire(requestBy("a"));
     if (byReader instanceof ReadReply.Found found) {
       assertThat(byScript.unreadable()).as(described).isFalse();
       assertSame(requireNonNull(byScript.entry(), described), found.entry());
@@ -1377,20 +1392,20 @@ public abstract class FillStoreTck {
     }
     names.add(new byte[0]);
     for (int i = 0; i < 10; i++) {
-      names.add(bytes(1 + random.nextInt(40)));
+      names.add(randomBytes(1 + random.nextInt(40)));
     }
     for (byte[] name : names) {
       StoreKey each = StoreKey.of(name);
       String described = "seed " + SEED + ", key " + each;
-      AcquireReply lease = await(store.acquire(ask("a").on(each).build()));
+      AcquireReply lease = await(store.acquire(requestBy("a").on(each).build()));
       assertThat(lease.status()).as(described).isEqualTo(Status.GRANTED);
       StoreKey record = leaseKey(each);
       assertThat(record).as(described).isNotNull();
       assertThat(ClusterSlots.of(requireNonNull(record).bytes()))
           .as(described)
           .isEqualTo(ClusterSlots.of(name));
-      StoredEntry entry = entry(lease, bytes(9));
-      assertThat(await(store.fill(new FillRequest(each, owner("a"), entry, LONG))))
+      StoredEntry entry = entry(lease, randomBytes(9));
+      assertThat(await(store.fill(new FillRequest(each, owner("a"), entry, LONG_MILLIS))))
           .as(described)
           .isEqualTo(FillOutcome.STORED);
       assertSame(((ReadReply.Found) await(store.read(each))).entry(), entry);
@@ -1402,9 +1417,12 @@ public abstract class FillStoreTck {
 
   @Test
   public final void keys_different_neverShareALease() {
-    assertThat(await(store.acquire(ask("a").on(StoreKey.of("c:1")).build())).granted()).isTrue();
-    assertThat(await(store.acquire(ask("b").on(StoreKey.of("c:2")).build())).granted()).isTrue();
-    assertThat(await(store.acquire(ask("c").on(StoreKey.of("c:")).build())).granted()).isTrue();
+    assertThat(await(store.acquire(requestBy("a").on(StoreKey.of("c:1")).build())).granted())
+        .isTrue();
+    assertThat(await(store.acquire(requestBy("b").on(StoreKey.of("c:2")).build())).granted())
+        .isTrue();
+    assertThat(await(store.acquire(requestBy("c").on(StoreKey.of("c:")).build())).granted())
+        .isTrue();
   }
 
   // Pub/sub notifications
@@ -1414,7 +1432,7 @@ public abstract class FillStoreTck {
     FillStore other = open(harness.environment());
     List<Consumer<AcquireReply>> endings =
         List.of(
-            lease -> fill("a", entry(lease, bytes(9))),
+            lease -> fill("a", entry(lease, randomBytes(9))),
             lease -> release("a", 0),
             lease -> put(fresh()),
             lease -> await(store.invalidate(key, 0)),
@@ -1424,7 +1442,7 @@ public abstract class FillStoreTck {
       HintSubscription subscription = other.subscribe(key, entry -> hints.incrementAndGet());
       assertThat(await(subscription.ready())).isTrue();
       AcquireReply lease = grant("a");
-      assertThat(acquire(ask("waiter")).status()).isEqualTo(Status.WAIT);
+      assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.WAIT);
       endings.get(i).accept(lease);
       harness.awaitUntil("the hint of ending " + i, () -> hints.get() > 0);
       subscription.close();
@@ -1448,14 +1466,14 @@ public abstract class FillStoreTck {
               }
             });
     assertThat(await(subscription.ready())).isTrue();
-    StoredEntry shortOne = entry(grant("a"), bytes(9));
-    acquire(ask("waiter"));
+    StoredEntry shortOne = entry(grant("a"), randomBytes(9));
+    acquire(requestBy("waiter"));
     fill("a", shortOne);
     harness.awaitUntil("the entry", () -> !received.isEmpty());
     assertSame(received.get(0), shortOne);
     await(store.invalidate(key, 0));
-    StoredEntry longOne = entry(grant("a"), bytes(4097));
-    acquire(ask("waiter"));
+    StoredEntry longOne = entry(grant("a"), randomBytes(4097));
+    acquire(requestBy("waiter"));
     fill("a", longOne);
     harness.awaitUntil("the hint without it", () -> empty.get() > 0);
     assertThat(received).hasSize(1);
@@ -1467,9 +1485,9 @@ public abstract class FillStoreTck {
     AtomicInteger hints = new AtomicInteger();
     assertThat(await(store.subscribe(key, entry -> hints.incrementAndGet()).ready())).isTrue();
     put(stale());
-    AcquireReply lease = acquire(ask("a"));
-    assertThat(acquire(ask("waiter")).status()).isEqualTo(Status.STALE);
-    fill("a", entry(lease, bytes(9)));
+    AcquireReply lease = acquire(requestBy("a"));
+    assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.STALE);
+    fill("a", entry(lease, randomBytes(9)));
     harness.awaitUntil("the hint", () -> hints.get() > 0);
   }
 
@@ -1482,7 +1500,7 @@ public abstract class FillStoreTck {
     assertThat(await(store.subscribe(sentinel, entry -> sentinels.incrementAndGet()).ready()))
         .isTrue();
     AcquireReply lease = grant("a");
-    fill("a", entry(lease, bytes(9)));
+    fill("a", entry(lease, randomBytes(9)));
     put(fresh());
     await(store.expire(key, 0));
     await(store.invalidate(key, 0));
@@ -1511,14 +1529,17 @@ public abstract class FillStoreTck {
   @Test
   public final void hints_withoutTheRightToTheChannel_areMissedAndEverythingElseWorks() {
     AcquireReply lease = grant("a");
-    acquire(ask("b"));
+    acquire(requestBy("b"));
     harness.console().command("ACL", "SETUSER", "default", "resetchannels");
     try {
       FillStore other = open(harness.environment());
       HintSubscription refused = other.subscribe(key, entry -> {});
       assertThat(await(refused.ready())).isFalse();
       refused.close();
-      assertThat(await(other.fill(new FillRequest(key, owner("a"), entry(lease, bytes(9)), LONG))))
+      assertThat(
+              await(
+                  other.fill(
+                      new FillRequest(key, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS))))
           .isEqualTo(FillOutcome.STORED);
       assertThat(await(other.read(key))).isInstanceOf(ReadReply.Found.class);
       await(other.invalidate(key, 0));
@@ -1529,12 +1550,13 @@ public abstract class FillStoreTck {
 
   // Invalidation timestamps (barriers) and change notifications
 
-  private static final byte[] SPACE = "tck:cache:".getBytes(UTF_8);
-  private static final StoreKey KEY_IN_SPACE = StoreKey.of(SPACE, "key".getBytes(UTF_8));
+  private static final byte[] CACHE_PREFIX = "tck:cache:".getBytes(UTF_8);
+  private static final StoreKey KEY_IN_SPACE = StoreKey.of(CACHE_PREFIX, "key".getBytes(UTF_8));
   private static final StoreKey BARRIER = StoreKey.of("pdk:tag:tck:cache:red");
 
-  private long raise(long ahead) {
-    return await(store.raiseBarrier(new BarrierRequest(BARRIER, SPACE, "tred", ahead, LONG)));
+  private long raiseBarrier(long ahead) {
+    return await(
+        store.raiseBarrier(new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", ahead, LONG_MILLIS)));
   }
 
   private long barrier() {
@@ -1547,7 +1569,7 @@ public abstract class FillStoreTck {
   @Test
   public final void barrier_raised_isReadAsTheLoadStartOfAnEntry() {
     long before = store.earliestMillis(BARRIER);
-    long raised = raise(500);
+    long raised = raiseBarrier(500);
     assertThat(barrier()).isEqualTo(raised);
     assertThat(raised).isGreaterThanOrEqualTo(before + 500);
     assertThat(raised - 500).isLessThanOrEqualTo(serverMillis() + 1);
@@ -1556,18 +1578,18 @@ public abstract class FillStoreTck {
   /** Tests that an invalidation timestamp never decreases. */
   @Test
   public final void barrier_raisedLessFar_stays() {
-    long far = raise(LONG);
-    assertThat(raise(0)).isEqualTo(far);
+    long far = raiseBarrier(LONG_MILLIS);
+    assertThat(raiseBarrier(0)).isEqualTo(far);
     assertThat(barrier()).isEqualTo(far);
   }
 
   /** Tests that an invalidation timestamp keeps the longer of two TTLs. */
   @Test
   public final void barrier_raisedForLess_lastsAsLongAsBefore() {
-    await(store.raiseBarrier(new BarrierRequest(BARRIER, SPACE, "tred", 0, GRACE)));
-    raise(0);
+    await(store.raiseBarrier(new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", 0, GRACE)));
+    raiseBarrier(0);
     assertThat(requireNonNull(harness.console().snapshot().get(BARRIER)).ttlMillis())
-        .isGreaterThan(LONG);
+        .isGreaterThan(LONG_MILLIS);
   }
 
   /** Tests that an invalidation timestamp overwrites foreign data under its key. */
@@ -1579,7 +1601,7 @@ public abstract class FillStoreTck {
             new String[] {"HSET", BARRIER.toString(), "f", "foreign"})) {
       harness.console().command("DEL", BARRIER.toString());
       harness.console().command((Object[]) other);
-      long raised = raise(0);
+      long raised = raiseBarrier(0);
       assertThat(barrier()).isEqualTo(raised);
     }
   }
@@ -1593,20 +1615,20 @@ public abstract class FillStoreTck {
   @Test
   public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
     MarkerStore markers = markers();
-    BarrierRequest request = new BarrierRequest(BARRIER, SPACE, "tred", 0, LONG);
+    BarrierRequest request = new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", 0, LONG_MILLIS);
     assertThat(await(markers.read(BARRIER)).version()).isEqualTo(MarkerStore.NO_VERSION);
     MarkerStore.Marker created = await(markers.keep(request));
     assertThat(barrier()).isZero();
     MarkerStore.Marker extended =
-        await(markers.keep(new BarrierRequest(BARRIER, SPACE, "tred", 0, 10 * LONG)));
+        await(markers.keep(new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", 0, 10 * LONG_MILLIS)));
     assertThat(extended.version()).isEqualTo(created.version());
-    assertThat(await(markers.keep(request)).ttlMillis()).isGreaterThan(9 * LONG);
+    assertThat(await(markers.keep(request)).ttlMillis()).isGreaterThan(9 * LONG_MILLIS);
 
     harness.console().command("DEL", BARRIER.toString());
     harness.awaitUntil("a later time", () -> serverMillis() > created.nowMillis());
     MarkerStore.Marker recreated = await(markers.keep(request));
     harness.awaitUntil("a later time", () -> serverMillis() > recreated.nowMillis());
-    raise(0);
+    raiseBarrier(0);
     assertThat(
             List.of(
                 MarkerStore.NO_VERSION,
@@ -1623,12 +1645,13 @@ public abstract class FillStoreTck {
     for (String prefix : List.of("log:", "{log}:", "{log:", "{}log:")) {
       byte[] space = prefix.getBytes(StandardCharsets.UTF_8);
       StoreKey all = BarrierRequest.keyOf(space, null);
-      await(markers.keep(new BarrierRequest(all, space, "a", 0, LONG)));
+      await(markers.keep(new BarrierRequest(all, space, "a", 0, LONG_MILLIS)));
       harness.console().command("SETRANGE", all.toString(), "77", "0000004094");
       for (String tag : List.of("a", "b", "c")) {
         await(
             markers.append(
-                new BarrierRequest(BarrierRequest.keyOf(space, tag), space, "t" + tag, 0, LONG)));
+                new BarrierRequest(
+                    BarrierRequest.keyOf(space, tag), space, "t" + tag, 0, LONG_MILLIS)));
       }
 
       MarkerStore.TagLog log = await(markers.readLog(space, 4095));
@@ -1646,7 +1669,7 @@ public abstract class FillStoreTck {
     List<String> received = new CopyOnWriteArrayList<>();
     HintSubscription watch =
         other.watch(
-            SPACE,
+            CACHE_PREFIX,
             new ChangeListener() {
               @Override
               public void changed(StoreKey changed) {
@@ -1664,14 +1687,16 @@ public abstract class FillStoreTck {
               }
             });
     assertThat(await(watch.ready())).isTrue();
-    AcquireReply lease = await(store.acquire(ask("a").on(KEY_IN_SPACE).build()));
-    await(store.fill(new FillRequest(KEY_IN_SPACE, owner("a"), entry(lease, bytes(9)), LONG)));
-    await(store.put(KEY_IN_SPACE, fresh(), LONG, LONG));
+    AcquireReply lease = await(store.acquire(requestBy("a").on(KEY_IN_SPACE).build()));
+    await(
+        store.fill(
+            new FillRequest(KEY_IN_SPACE, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
+    await(store.put(KEY_IN_SPACE, fresh(), LONG_MILLIS, LONG_MILLIS));
     await(store.expire(KEY_IN_SPACE, 0));
     await(store.invalidate(KEY_IN_SPACE, 0));
     // This StoreKey was built without a cache prefix, so its invalidation is not published.
     await(store.invalidate(key, 0));
-    long raised = raise(0);
+    long raised = raiseBarrier(0);
     harness.awaitUntil("the last message", () -> received.contains("tred " + raised));
     assertThat(received)
         .containsExactly(
@@ -1684,8 +1709,8 @@ public abstract class FillStoreTck {
 
   /** Triggers a notification for a key, by adding a waiter and then invalidating the key. */
   private void triggerNotification(StoreKey of) {
-    await(store.acquire(ask("hint-holder").on(of).build()));
-    await(store.acquire(ask("hint-waiter").on(of).build()));
+    await(store.acquire(requestBy("hint-holder").on(of).build()));
+    await(store.acquire(requestBy("hint-waiter").on(of).build()));
     await(store.invalidate(of, 0));
   }
 
@@ -1697,9 +1722,9 @@ public abstract class FillStoreTck {
     flush.run();
     AcquireReply lease = grant("a");
     flush.run();
-    assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
     flush.run();
-    assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED);
+    assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED);
     flush.run();
     assertThat(put(fresh())).isEqualTo(PutOutcome.STORED);
     flush.run();
@@ -1725,19 +1750,28 @@ public abstract class FillStoreTck {
       assertThat(estimate).isBetween(before - 60_000, serverMillis() + 60_000);
     }
 
-    AcquireReply lease = await(ahead.acquire(ask("a").build()));
+    AcquireReply lease = await(ahead.acquire(requestBy("a").build()));
     assertThat(lease.status()).isEqualTo(Status.GRANTED);
-    assertThat(await(behind.acquire(ask("b").build())).status()).isEqualTo(Status.WAIT);
-    long soft = ahead.nowMillis(key) + LONG;
+    assertThat(await(behind.acquire(requestBy("b").build())).status()).isEqualTo(Status.WAIT);
+    long soft = ahead.nowMillis(key) + LONG_MILLIS;
     StoredEntry entry =
         new StoredEntry(
-            false, false, soft, ahead.nowMillis(key), 1, lease.epoch(), lease.seq(), 1, bytes(9));
-    assertThat(await(ahead.fill(new FillRequest(key, owner("a"), entry, 2 * LONG))))
+            false,
+            false,
+            soft,
+            ahead.nowMillis(key),
+            1,
+            lease.epoch(),
+            lease.seq(),
+            1,
+            randomBytes(9));
+    assertThat(await(ahead.fill(new FillRequest(key, owner("a"), entry, 2 * LONG_MILLIS))))
         .isEqualTo(FillOutcome.STORED);
-    assertThat(await(behind.acquire(ask("b").build())).status()).isEqualTo(Status.HIT);
-    assertThat(await(ahead.acquire(ask("c").build())).status()).isEqualTo(Status.HIT);
+    assertThat(await(behind.acquire(requestBy("b").build())).status()).isEqualTo(Status.HIT);
+    assertThat(await(ahead.acquire(requestBy("c").build())).status()).isEqualTo(Status.HIT);
     await(behind.expire(key, 0));
-    assertThat(await(ahead.acquire(ask("c").build())).status()).isEqualTo(Status.STALE_GRANTED);
+    assertThat(await(ahead.acquire(requestBy("c").build())).status())
+        .isEqualTo(Status.STALE_GRANTED);
   }
 
   @Test
@@ -1746,12 +1780,12 @@ public abstract class FillStoreTck {
     FillStore other = open(stepping);
     stepping.stepWall(Duration.ofDays(-1000));
     assertThat(other.nowMillis(key)).isBetween(serverMillis() - 60_000, serverMillis() + 60_000);
-    assertThat(await(other.acquire(ask("a").build())).status()).isEqualTo(Status.GRANTED);
+    assertThat(await(other.acquire(requestBy("a").build())).status()).isEqualTo(Status.GRANTED);
   }
 
   // Helpers
 
-  private AcquireBuilder ask(String ownerName) {
+  private AcquireBuilder requestBy(String ownerName) {
     return new AcquireBuilder(ownerName);
   }
 
@@ -1759,13 +1793,13 @@ public abstract class FillStoreTck {
   private final class AcquireBuilder {
     private final String ownerName;
     private StoreKey on = key;
-    private long leaseMillis = LONG;
+    private long leaseMillis = LONG_MILLIS;
     private long graceMillis = GRACE;
     private long epoch;
     private Mode mode = Mode.NORMAL;
     private @Nullable StoredEntry seen;
     private boolean degraded;
-    private long validForMillis = LONG;
+    private long validForMillis = LONG_MILLIS;
 
     AcquireBuilder(String ownerName) {
       this.ownerName = ownerName;
@@ -1825,21 +1859,21 @@ public abstract class FillStoreTck {
   }
 
   private AcquireReply grant(String ownerName) {
-    return grant(ownerName, LONG, GRACE);
+    return grant(ownerName, LONG_MILLIS, GRACE);
   }
 
   private AcquireReply grant(String ownerName, long leaseMillis, long graceMillis) {
-    AcquireReply reply = acquire(ask(ownerName).lease(leaseMillis, graceMillis));
+    AcquireReply reply = acquire(requestBy(ownerName).lease(leaseMillis, graceMillis));
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
   }
 
   private FillOutcome fill(String ownerName, StoredEntry entry) {
-    return await(store.fill(new FillRequest(key, owner(ownerName), entry, LONG)));
+    return await(store.fill(new FillRequest(key, owner(ownerName), entry, LONG_MILLIS)));
   }
 
   private PutOutcome put(StoredEntry entry) {
-    return await(store.put(key, entry, LONG, LONG));
+    return await(store.put(key, entry, LONG_MILLIS, LONG_MILLIS));
   }
 
   private boolean release(String ownerName, long coolDownMillis) {
@@ -1890,7 +1924,7 @@ public abstract class FillStoreTck {
     return 4_000_000_000_000L;
   }
 
-  private byte[] bytes(int length) {
+  private byte[] randomBytes(int length) {
     byte[] bytes = new byte[length];
     random.nextBytes(bytes);
     return bytes;

@@ -19,7 +19,7 @@ final class InMemoryChannels {
     StoreKey channel();
 
     /** Returns whether this subscriber uses unsharded pub/sub, even on a sharded server. */
-    boolean isPlain();
+    boolean isUnsharded();
 
     /** Returns whether the subscription or its connection has been closed. */
     boolean isClosed();
@@ -116,7 +116,7 @@ final class InMemoryChannels {
     lock.lock();
     try {
       return subscribers.getOrDefault(message.channel(), Set.of()).stream()
-          .filter(each -> message.sharded() == (sharded && !each.isPlain()))
+          .filter(each -> message.sharded() == (sharded && !each.isUnsharded()))
           .toList();
     } finally {
       lock.unlock();

@@ -315,7 +315,7 @@ final class InMemoryConnection implements RedisTransport {
     }
 
     @Override
-    public boolean isPlain() {
+    public boolean isUnsharded() {
       return plain;
     }
 

@@ -179,7 +179,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /** Makes INFO report a real server's run ID, start time and mode, for a comparison test. */
-  void impersonate(String realRunId, long realStartMillis, String realMode) {
+  void setServerInfo(String realRunId, long realStartMillis, String realMode) {
     lock.lock();
     try {
       runId = realRunId;

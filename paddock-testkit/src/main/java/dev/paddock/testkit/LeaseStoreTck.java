@@ -56,7 +56,7 @@ public abstract class LeaseStoreTck {
   private LeaseStoreHarness harness;
   private LeaseStore store;
   private String name;
-  private long longMillis;
+  private long longLeaseMillis;
 
   protected LeaseStoreTck() {}
 
@@ -69,7 +69,7 @@ public abstract class LeaseStoreTck {
     store = open();
     // Names and owners are not seeded, because a store may outlive the test.
     name = "tck-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
-    longMillis = Math.min(Duration.ofMinutes(10).toMillis(), store.leaseTimeMax().toMillis());
+    longLeaseMillis = Math.min(Duration.ofMinutes(10).toMillis(), store.leaseTimeMax().toMillis());
   }
 
   private LeaseStore open() {
@@ -92,11 +92,11 @@ public abstract class LeaseStoreTck {
 
   private LeaseReply acquire(LeaseStore by, String lease, String owner, long millis) {
     return harness.await(
-        by.acquire(new LeaseRequest(lease, owner, millis, longMillis, Waiting.NOBODY)));
+        by.acquire(new LeaseRequest(lease, owner, millis, longLeaseMillis, Waiting.NOBODY)));
   }
 
   private LeaseReply assertGranted(LeaseStore by, String owner) {
-    LeaseReply reply = acquire(by, name, owner, longMillis);
+    LeaseReply reply = acquire(by, name, owner, longLeaseMillis);
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
   }
@@ -109,24 +109,24 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void acquire_freeLease_isGrantedWithTokenAndValidity() {
-    LeaseReply reply = acquire(store, name, newOwner(), longMillis);
+    LeaseReply reply = acquire(store, name, newOwner(), longLeaseMillis);
 
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     assertThat(reply.token()).isPositive();
-    assertThat(reply.millis()).isBetween(longMillis / 2, longMillis);
+    assertThat(reply.millis()).isBetween(longLeaseMillis / 2, longLeaseMillis);
   }
 
   @Test
-  final void acquire_heldByAnother_isHeldAndStaysTheHolders() {
+  final void acquire_heldByAnother_isRefusedAndHolderKeepsIt() {
     String holder = newOwner();
     LeaseReply first = assertGranted(store, holder);
 
-    LeaseReply second = acquire(open(), name, newOwner(), longMillis);
+    LeaseReply second = acquire(open(), name, newOwner(), longLeaseMillis);
 
     assertThat(second.status()).isEqualTo(Status.HELD);
     assertThat(second.token()).isZero();
-    assertThat(second.millis()).isBetween(0L, 2 * longMillis);
-    assertThat(harness.await(store.extend(name, holder, first.token(), longMillis)).extended())
+    assertThat(second.millis()).isBetween(0L, 2 * longLeaseMillis);
+    assertThat(harness.await(store.extend(name, holder, first.token(), longLeaseMillis)).extended())
         .isTrue();
   }
 
@@ -134,7 +134,7 @@ public abstract class LeaseStoreTck {
   final void acquire_heldBySameProcess_isHeld() {
     assertGranted(store, newOwner());
 
-    assertThat(acquire(store, name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
   }
 
   @Test
@@ -154,7 +154,8 @@ public abstract class LeaseStoreTck {
         String owner = newOwner();
         owners.add(owner);
         replies.add(
-            store.acquire(new LeaseRequest(name, owner, longMillis, longMillis, Waiting.NOBODY)));
+            store.acquire(
+                new LeaseRequest(name, owner, longLeaseMillis, longLeaseMillis, Waiting.NOBODY)));
       }
       int grants = 0;
       for (CompletionStage<LeaseReply> reply : replies) {
@@ -169,7 +170,7 @@ public abstract class LeaseStoreTck {
   final void acquire_otherName_isIndependent() {
     assertGranted(store, newOwner());
 
-    assertThat(acquire(store, name + "-2", newOwner(), longMillis).status())
+    assertThat(acquire(store, name + "-2", newOwner(), longLeaseMillis).status())
         .isEqualTo(Status.GRANTED);
   }
 
@@ -178,11 +179,11 @@ public abstract class LeaseStoreTck {
       strings = {"a", "{a}", "}a", "a}b{c", "/a/b//c", "..", "a b", "ä€𝄞", "%2F", "*?[x]"})
   final void acquire_anyName_isGrantedHeldAndReleased(String odd) {
     String owner = newOwner();
-    assertThat(acquire(store, odd, owner, longMillis).status()).isEqualTo(Status.GRANTED);
-    assertThat(acquire(store, odd, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, odd, owner, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(store, odd, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
     assertThat(harness.await(store.release(odd, owner))).isTrue();
     String next = newOwner();
-    assertThat(acquire(store, odd, next, longMillis).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(store, odd, next, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
     assertThat(harness.await(store.release(odd, next))).isTrue();
   }
 
@@ -190,7 +191,7 @@ public abstract class LeaseStoreTck {
   final void acquire_longestName_isGranted() {
     String owner = newOwner();
     String longest = "€".repeat(200);
-    assertThat(acquire(store, longest, owner, longMillis).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(store, longest, owner, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
     assertThat(harness.await(store.release(longest, owner))).isTrue();
   }
 
@@ -230,7 +231,7 @@ public abstract class LeaseStoreTck {
         "the lease to run out",
         () -> {
           String owner = newOwner();
-          LeaseReply reply = acquire(by, name, owner, longMillis);
+          LeaseReply reply = acquire(by, name, owner, longLeaseMillis);
           last[0] = new Holder(owner, reply.token());
           return reply.status() == Status.GRANTED;
         });
@@ -240,7 +241,7 @@ public abstract class LeaseStoreTck {
   // ---- expiry
 
   @Test
-  final void expiry_holderSilent_leaseIsAnothersNotBeforeItsValidityEnded() {
+  final void expiry_notExtended_isGrantedAgainOnlyAfterItsValidity() {
     long millis = harness.shortLease().toMillis();
     long before = System.nanoTime();
     LeaseReply first = acquire(store, name, newOwner(), millis);
@@ -261,26 +262,27 @@ public abstract class LeaseStoreTck {
     LeaseStore another = open();
     Holder second = acquireEventually(another);
 
-    assertThat(harness.await(store.extend(name, old, first.token(), longMillis)))
+    assertThat(harness.await(store.extend(name, old, first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
     assertThat(release(store, old)).isFalse();
     assertThat(
             harness
-                .await(another.extend(name, second.owner(), second.token(), longMillis))
+                .await(another.extend(name, second.owner(), second.token(), longLeaseMillis))
                 .extended())
         .isTrue();
   }
 
   @Test
-  final void expiry_nobodyNew_extensionDoesNotRecreateIt() {
+  final void extend_expiredLease_doesNotRecreateIt() {
     String owner = newOwner();
     LeaseReply first = acquire(store, name, owner, harness.shortLease().toMillis());
     harness.awaitUntil(
         "the lease to run out", () -> harness.await(store.inspect(name)).verdict() == Verdict.FREE);
 
-    assertThat(harness.await(store.extend(name, owner, first.token(), longMillis)))
+    assertThat(harness.await(store.extend(name, owner, first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
-    assertThat(acquire(open(), name, newOwner(), longMillis).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status())
+        .isEqualTo(Status.GRANTED);
   }
 
   // ---- extend
@@ -297,7 +299,8 @@ public abstract class LeaseStoreTck {
 
     LeaseExtension shortest =
         harness.await(store.extend(name, owner, first.token(), store.leaseTimeMin().toMillis()));
-    LeaseExtension extension = harness.await(store.extend(name, owner, first.token(), longMillis));
+    LeaseExtension extension =
+        harness.await(store.extend(name, owner, first.token(), longLeaseMillis));
     if (harness.isRealTime() && System.nanoTime() - before > leaseTime.toNanos() / 2) {
       // The machine stalled, so the lease may rightly have expired. Start over with a longer one.
       release(store, owner);
@@ -307,10 +310,11 @@ public abstract class LeaseStoreTck {
     }
     assertThat(shortest.extended()).isTrue();
     assertThat(extension.extended()).isTrue();
-    assertThat(extension.millis()).isBetween(1L, longMillis);
+    assertThat(extension.millis()).isBetween(1L, longLeaseMillis);
     harness.passTime(leaseTime.multipliedBy(2));
     if (extension.millis() > 4 * leaseTime.toMillis()) {
-      assertThat(acquire(open(), name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+      assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status())
+          .isEqualTo(Status.HELD);
       assertThat(holderNode().token()).isEqualTo(first.token());
     }
   }
@@ -330,7 +334,7 @@ public abstract class LeaseStoreTck {
     harness.await(store.extend(name, owner, first.token(), store.leaseTimeMin().toMillis()));
 
     harness.passTime(store.leaseTimeMin().multipliedBy(2));
-    assertThat(acquire(open(), name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
   }
 
   @Test
@@ -354,14 +358,14 @@ public abstract class LeaseStoreTck {
     String owner = newOwner();
     LeaseReply first = assertGranted(store, owner);
 
-    assertThat(harness.await(open().extend(name, newOwner(), first.token(), longMillis)))
+    assertThat(harness.await(open().extend(name, newOwner(), first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
     assertThat(release(store, owner)).isTrue();
   }
 
   @Test
-  final void extend_neverAcquired_isLostAndMakesNothing() {
-    assertThat(harness.await(store.extend(name, newOwner(), 1, longMillis)))
+  final void extend_neverAcquired_isLostAndCreatesNoLease() {
+    assertThat(harness.await(store.extend(name, newOwner(), 1, longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
     assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
   }
@@ -383,7 +387,7 @@ public abstract class LeaseStoreTck {
     assertGranted(store, newOwner());
 
     assertThat(release(open(), newOwner())).isFalse();
-    assertThat(acquire(store, name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
   }
 
   @Test
@@ -421,7 +425,7 @@ public abstract class LeaseStoreTck {
     }
 
     CompletableFuture<Optional<Lease>> acquire(LeaseOptions options) {
-      return lock.tryAcquireAsync(name, options.leaseTime(Duration.ofMillis(longMillis)));
+      return lock.tryAcquireAsync(name, options.leaseTime(Duration.ofMillis(longLeaseMillis)));
     }
 
     void runBriefJob(Duration hold) {
@@ -435,27 +439,27 @@ public abstract class LeaseStoreTck {
    * expires it late, as after a failover.
    */
   @Test
-  final void minimumHold_overByItsHoldersClock_endsAndWakesTheWaiter() {
-    Duration hold = Duration.ofMillis(longMillis);
+  final void minimumHold_elapsed_holderReleasesAndWakesTheWaiter() {
+    Duration hold = Duration.ofMillis(longLeaseMillis);
     Client holder = new Client();
     Client waiter = new Client();
     holder.runBriefJob(hold);
     var waiting = waiter.acquire(LeaseOptions.defaults().waitTime(hold));
 
     holder.clock.advance(hold.minusMillis(1));
-    assertThat(acquire(store, name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
     holder.clock.advance(Duration.ofMillis(1));
 
     assertThat(waiter.await(waiting)).isPresent();
   }
 
   @Test
-  final void minimumHold_ofAProcessThatHasExited_endsAndNotEarly() {
+  final void minimumHold_holderExited_expiresButNotEarly() {
     Duration hold = harness.shortLease().multipliedBy(3);
     if (!(store instanceof LeaseExpiry)) {
       // Without LeaseExpiry, the store cannot shorten a lease, so request one that ends with the
       // hold.
-      longMillis = hold.toMillis();
+      longLeaseMillis = hold.toMillis();
     }
     Client holder = new Client();
     long before = System.nanoTime();
@@ -476,7 +480,7 @@ public abstract class LeaseStoreTck {
 
     if (store instanceof LeaseExpiry expiry) {
       assertThat(harness.await(expiry.expireAfter(name, newOwner(), 1))).isFalse();
-      assertThat(holderNode().remaining()).isGreaterThan(Duration.ofMillis(longMillis / 2));
+      assertThat(holderNode().remaining()).isGreaterThan(Duration.ofMillis(longLeaseMillis / 2));
     }
     assertThat(release(store, owner)).isTrue();
   }
@@ -484,7 +488,7 @@ public abstract class LeaseStoreTck {
   // ---- notifications
 
   @Test
-  final void hint_releaseWhileSomebodyWaits_arrives() {
+  final void release_withWaiter_notifiesTheWaiter() {
     String owner = newOwner();
     assertGranted(store, owner);
     LeaseStore waiter = open();
@@ -496,7 +500,7 @@ public abstract class LeaseStoreTck {
                 .await(
                     waiter.acquire(
                         new LeaseRequest(
-                            name, newOwner(), longMillis, longMillis, Waiting.REQUESTER)))
+                            name, newOwner(), longLeaseMillis, longLeaseMillis, Waiting.REQUESTER)))
                 .status())
         .isEqualTo(Status.HELD);
     int before = hints.get();
@@ -511,7 +515,7 @@ public abstract class LeaseStoreTck {
   // ---- inspect
 
   @Test
-  final void inspect_freeThenHeldThenFree_saysSo() {
+  final void inspect_freeThenHeldThenFree_reportsEachState() {
     assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
     String owner = newOwner();
     LeaseReply reply = assertGranted(store, owner);
@@ -530,14 +534,15 @@ public abstract class LeaseStoreTck {
   // ---- close
 
   @Test
-  final void close_thenAnyOperation_failsAndHasNotHappened() {
+  final void close_thenAnyOperation_failsAsNotExecuted() {
     LeaseStore closed = open();
     closed.close();
     closed.close();
 
     assertClosed(
-        closed.acquire(new LeaseRequest(name, newOwner(), longMillis, longMillis, Waiting.NOBODY)));
-    assertClosed(closed.extend(name, newOwner(), 1, longMillis));
+        closed.acquire(
+            new LeaseRequest(name, newOwner(), longLeaseMillis, longLeaseMillis, Waiting.NOBODY)));
+    assertClosed(closed.extend(name, newOwner(), 1, longLeaseMillis));
     assertClosed(closed.release(name, newOwner()));
     assertClosed(closed.inspect(name));
     assertThat(harness.await(closed.subscribe(name, () -> {}).ready())).isFalse();

@@ -51,7 +51,7 @@ final class RedisKeyspace {
     /** The script's KEYS, or null outside a script, where all keys are accessible. */
     final byte @Nullable [][] declaredKeys;
 
-    private final StoreKey @Nullable [] names;
+    private final StoreKey @Nullable [] cachedStoreKeys;
 
     /** Supplies the text of an INFO section. */
     final UnaryOperator<String> info;
@@ -76,18 +76,18 @@ final class RedisKeyspace {
       this.receivers = receivers;
       this.info = info;
       this.declaredKeys = declaredKeys;
-      this.names = declaredKeys == null ? null : new StoreKey[declaredKeys.length];
+      this.cachedStoreKeys = declaredKeys == null ? null : new StoreKey[declaredKeys.length];
     }
 
     /** Converts a key to a StoreKey, caching the result for the script's declared keys. */
-    private StoreKey name(byte[] key) {
-      if (declaredKeys != null && names != null) {
+    private StoreKey toStoreKey(byte[] key) {
+      if (declaredKeys != null && cachedStoreKeys != null) {
         for (int i = 0; i < declaredKeys.length; i++) {
           if (Arrays.equals(declaredKeys[i], key)) {
-            StoreKey name = names[i];
+            StoreKey name = cachedStoreKeys[i];
             if (name == null) {
               name = StoreKey.of(key);
-              names[i] = name;
+              cachedStoreKeys[i] = name;
             }
             return name;
           }
@@ -419,7 +419,7 @@ final class RedisKeyspace {
     long count = 0;
     for (int i = 1; i < words.length; i++) {
       if (space.find(call, words[i]) != null) {
-        space.entries.remove(call.name(words[i]));
+        space.entries.remove(call.toStoreKey(words[i]));
         count++;
       }
     }
@@ -461,7 +461,7 @@ final class RedisKeyspace {
       }
     }
     if (at <= call.nowMillis()) {
-      entries.remove(call.name(words[1]));
+      entries.remove(call.toStoreKey(words[1]));
     } else {
       entry.expiresAtMillis = at;
     }
@@ -550,7 +550,7 @@ final class RedisKeyspace {
     }
     Entry entry = new Entry(words[2].clone());
     entry.expiresAtMillis = keepTtl && old != null ? old.expiresAtMillis : expiresAt;
-    space.entries.put(call.name(words[1]), entry);
+    space.entries.put(call.toStoreKey(words[1]), entry);
     return get ? before : "OK";
   }
 
@@ -612,7 +612,7 @@ final class RedisKeyspace {
   private void replace(Call call, byte[] key, byte[] value) {
     Entry entry = find(call, key);
     if (entry == null) {
-      entries.put(call.name(key), new Entry(value));
+      entries.put(call.toStoreKey(key), new Entry(value));
     } else {
       entry.value = value;
     }
@@ -662,7 +662,7 @@ final class RedisKeyspace {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     if (hash == null) {
       hash = new LinkedHashMap<>();
-      space.entries.put(call.name(words[1]), new Entry(hash));
+      space.entries.put(call.toStoreKey(words[1]), new Entry(hash));
     }
     long added = 0;
     for (int i = 2; i < words.length; i += 2) {
@@ -691,7 +691,7 @@ final class RedisKeyspace {
     }
     if (hash == null) {
       hash = new LinkedHashMap<>();
-      space.entries.put(call.name(words[1]), new Entry(hash));
+      space.entries.put(call.toStoreKey(words[1]), new Entry(hash));
     }
     hash.put(StoreKey.of(words[2]), ascii(Long.toString(result)));
     return result;
@@ -707,7 +707,7 @@ final class RedisKeyspace {
       removed += hash.remove(StoreKey.of(words[i])) == null ? 0 : 1;
     }
     if (hash.isEmpty()) {
-      space.entries.remove(call.name(words[1]));
+      space.entries.remove(call.toStoreKey(words[1]));
     }
     return removed;
   }
@@ -716,7 +716,7 @@ final class RedisKeyspace {
     Entry entry = space.find(call, words[1]);
     if (entry == null) {
       entry = new Entry(List.of());
-      space.entries.put(call.name(words[1]), entry);
+      space.entries.put(call.toStoreKey(words[1]), entry);
     }
     if (!(entry.value instanceof List<?> old)) {
       throw error(WRONG_TYPE);
@@ -747,7 +747,7 @@ final class RedisKeyspace {
   }
 
   private @Nullable Entry find(Call call, byte[] key) {
-    return find(call.nowMillis(), call.name(key));
+    return find(call.nowMillis(), call.toStoreKey(key));
   }
 
   private @Nullable Entry find(long nowMillis, StoreKey key) {

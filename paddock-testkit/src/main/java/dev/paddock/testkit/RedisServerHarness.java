@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisServerHarness implements FillStoreHarness {
   private final RedisConsole console;
-  private final boolean replicaOf;
+  private final boolean supportsReplicaOf;
   private final Function<Environment, FillStore> opener;
   private final RealTimeEnvironment environment = RealTimeEnvironment.create();
 
@@ -53,9 +53,9 @@ public final class RedisServerHarness implements FillStoreHarness {
   }
 
   private RedisServerHarness(
-      RedisConsole console, boolean replicaOf, Function<Environment, FillStore> opener) {
+      RedisConsole console, boolean supportsReplicaOf, Function<Environment, FillStore> opener) {
     this.console = console;
-    this.replicaOf = replicaOf;
+    this.supportsReplicaOf = supportsReplicaOf;
     this.opener = requireNonNull(opener, "opener");
     console.command("CONFIG", "SET", "maxmemory", "0");
     console.command("ACL", "SETUSER", "default", "allchannels");
@@ -79,7 +79,7 @@ public final class RedisServerHarness implements FillStoreHarness {
 
   @Override
   public boolean hasReplicaOf() {
-    return replicaOf;
+    return supportsReplicaOf;
   }
 
   @Override

@@ -197,7 +197,7 @@ final class ScriptSequence implements AutoCloseable {
     long uptime = Long.parseLong(field(info, "uptime_in_seconds"));
     nowMicros = micros(voter);
     model.setClockMicros(nowMicros);
-    model.impersonate(
+    model.setServerInfo(
         field(info, "run_id"),
         nowMicros / 1000 - uptime * 1000,
         field(info, info.contains("server_mode:") ? "server_mode" : "redis_mode"));

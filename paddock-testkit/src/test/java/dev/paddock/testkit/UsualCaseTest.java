@@ -120,7 +120,7 @@ final class UsualCaseTest {
 
   private String outcome(String script, Object[] args, List<Object[]> state, boolean full) {
     InMemoryRedis server = new InMemoryRedis(env);
-    server.impersonate(RUN, 0, "standalone");
+    server.setServerInfo(RUN, 0, "standalone");
     for (Object[] each : state) {
       server.command(each);
     }

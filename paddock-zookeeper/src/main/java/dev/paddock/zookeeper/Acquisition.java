@@ -35,7 +35,7 @@ final class Acquisition {
   private boolean held;
   private boolean ending;
   private long token;
-  private long endNanos;
+  private long expiryNanos;
   private Environment.@Nullable Timer timer;
   private @Nullable CompletableFuture<Boolean> release;
 
@@ -79,7 +79,7 @@ final class Acquisition {
   }
 
   /** Records that the node was created. Returns false if the lease was abandoned meanwhile. */
-  boolean hold(long czxid, long leaseMillis) {
+  boolean markHeld(long czxid, long leaseMillis) {
     lock.lock();
     try {
       if (ending) {
@@ -87,7 +87,7 @@ final class Acquisition {
       }
       held = true;
       token = czxid;
-      endNanos = environment.nanoTime() + leaseMillis * 1_000_000L;
+      expiryNanos = environment.nanoTime() + leaseMillis * 1_000_000L;
       scheduleExpiry();
       return true;
     } finally {
@@ -103,8 +103,8 @@ final class Acquisition {
         return false;
       }
       long end = environment.nanoTime() + leaseMillis * 1_000_000L;
-      if (end - endNanos > 0) {
-        endNanos = end;
+      if (end - expiryNanos > 0) {
+        expiryNanos = end;
       }
       return true;
     } finally {
@@ -114,7 +114,7 @@ final class Acquisition {
 
   private void scheduleExpiry() {
     try {
-      timer = environment.schedule(this::onTimer, endNanos - environment.nanoTime());
+      timer = environment.schedule(this::onTimer, expiryNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
       // The lock is shutting down, and closing the store cleans up held leases.
       timer = null;
@@ -127,7 +127,7 @@ final class Acquisition {
       if (ending) {
         return;
       }
-      if (endNanos - environment.nanoTime() > 0) {
+      if (expiryNanos - environment.nanoTime() > 0) {
         scheduleExpiry();
         return;
       }
@@ -156,7 +156,7 @@ final class Acquisition {
   long leftNanos() {
     lock.lock();
     try {
-      return held && !ending ? Math.max(0, endNanos - environment.nanoTime()) : 0;
+      return held && !ending ? Math.max(0, expiryNanos - environment.nanoTime()) : 0;
     } finally {
       lock.unlock();
     }

@@ -45,7 +45,7 @@ final class DetachableZooKeeper extends ZooKeeper {
       // keep running. disconnect() would wait for that thread forever.
       getTestable().injectSessionExpiration();
       try {
-        gone = awaitEnd(PAUSE_MILLIS);
+        gone = awaitThreadsStopped(PAUSE_MILLIS);
       } catch (InterruptedException e) {
         interrupted = true;
       }
@@ -56,7 +56,7 @@ final class DetachableZooKeeper extends ZooKeeper {
   }
 
   /** Waits up to {@code millis} each for the send and event threads. Returns true if both end. */
-  boolean awaitEnd(int millis) throws InterruptedException {
+  boolean awaitThreadsStopped(int millis) throws InterruptedException {
     return testableWaitForShutdown(millis);
   }
 
@@ -68,7 +68,7 @@ final class DetachableZooKeeper extends ZooKeeper {
 
     /**
      * Returns whether Curator got a client from this factory, which it does not if the application
-     * configured its own. Always false after {@link #end}.
+     * configured its own. Always false after {@link #detachAllAndClose}.
      */
     boolean isInUse() {
       lock.lock();
@@ -80,7 +80,7 @@ final class DetachableZooKeeper extends ZooKeeper {
     }
 
     /** Detaches all open clients, and rejects further requests for a client. */
-    void end() {
+    void detachAllAndClose() {
       List<DetachableZooKeeper> left;
       lock.lock();
       try {

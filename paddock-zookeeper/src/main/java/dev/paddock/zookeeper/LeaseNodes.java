@@ -39,11 +39,11 @@ final class LeaseNodes {
 
   /** Returns the absolute path of a lock's node, including the namespace. */
   String path(String name) throws Exception {
-    return request(name, new byte[0]).getPath();
+    return createRequest(name, new byte[0]).getPath();
   }
 
   /** Builds a create request with the client's namespace and ACLs. */
-  CreateRequest request(String name, byte[] data) throws Exception {
+  CreateRequest createRequest(String name, byte[] data) throws Exception {
     CreateRequest request =
         (CreateRequest)
             client

@@ -33,7 +33,7 @@ final class Session {
   private final Environment environment;
   private final Duration commandTimeout;
   private final ReentrantLock lock = new ReentrantLock();
-  private final SessionLife life;
+  private final SessionExpiryTracker expiryTracker;
 
   /** Wraps a connected client. The leader heard from it at {@code leaderContactNanos} or later. */
   Session(
@@ -43,7 +43,7 @@ final class Session {
     this.timeout = Duration.ofMillis(handle.getSessionTimeout());
     this.environment = environment;
     this.commandTimeout = commandTimeout;
-    this.life = new SessionLife(timeout.toNanos(), leaderContactNanos);
+    this.expiryTracker = new SessionExpiryTracker(timeout.toNanos(), leaderContactNanos);
   }
 
   record Node(String text, Stat stat) {
@@ -127,7 +127,7 @@ final class Session {
   private void recordReply(long sentNanos) {
     lock.lock();
     try {
-      life.onAnswer(sentNanos);
+      expiryTracker.onAnswer(sentNanos);
     } finally {
       lock.unlock();
     }
@@ -136,7 +136,7 @@ final class Session {
   private <T> WriteResult<T> recordWrite(T value, long sentNanos) {
     lock.lock();
     try {
-      return new WriteResult<>(value, life.onWrite(sentNanos));
+      return new WriteResult<>(value, expiryTracker.onWrite(sentNanos));
     } finally {
       lock.unlock();
     }
@@ -175,7 +175,7 @@ final class Session {
    * Reads a node after a no-op write. The write needs a quorum, so it proves that the data is
    * current and that the session is alive.
    */
-  CompletableFuture<WriteResult<Node>> confirm(String operation, String path) {
+  CompletableFuture<WriteResult<Node>> readWithQuorum(String operation, String path) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<List<?>> checked =
         send(

@@ -45,7 +45,7 @@ final class Sessions {
     this.earliestStartNanos = fresh ? startNanos : null;
   }
 
-  void start() {
+  void startHeartbeat() {
     sendHeartbeat();
   }
 

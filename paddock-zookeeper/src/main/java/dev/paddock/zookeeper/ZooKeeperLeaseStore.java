@@ -6,7 +6,7 @@ package dev.paddock.zookeeper;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExtension;
@@ -41,7 +41,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
    * ACQUIRE  Creates an ephemeral node. Its transaction ID (czxid) is the fencing token.
    * EXTEND   Sends a no-op transaction, so that a majority confirms the session, then checks the
    *          node's czxid, session and owner. A read alone could be answered by a partitioned
-   *          server. SessionLife computes how long the session then lasts.
+   *          server. SessionExpiryTracker computes how long the session then lasts.
    * RELEASE  Confirms the session, checks the owner, then deletes the node. This is not atomic, but
    *          it is safe unless someone deletes nodes by hand. Our node disappears only through our
    *          own deletes, which never overlap, or with the session, and then the delete fails too.
@@ -122,7 +122,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             sessions,
             session.timeout().dividedBy(2));
     client.getConnectionStateListenable().addListener(store.listener);
-    sessions.start();
+    sessions.startHeartbeat();
     return store;
   }
 
@@ -191,7 +191,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     CreateRequest create;
     try {
       create =
-          nodes.request(
+          nodes.createRequest(
               name, LeaseNodes.data(request.owner(), request.leaseMillis(), request.holder()));
     } catch (Exception e) {
       return failed(new StoreException("ACQUIRE of the lease " + name + " failed", e, false));
@@ -201,10 +201,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     Acquisition before = acquisitions.putIfAbsent(request.owner(), own);
     return before == null
         ? translateErrors("ACQUIRE", name, create(request, create, own, true))
-        : replay(request, before);
+        : answerRepeatedAcquire(request, before);
   }
 
-  private CompletionStage<LeaseReply> replay(LeaseRequest request, Acquisition before) {
+  private CompletionStage<LeaseReply> answerRepeatedAcquire(
+      LeaseRequest request, Acquisition before) {
     long token = before.token();
     if (token == 0) {
       return failed(
@@ -268,7 +269,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       releaseInBackground(own);
       return new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0);
     }
-    if (!own.hold(token, request.leaseMillis())) {
+    if (!own.markHeld(token, request.leaseMillis())) {
       releaseInBackground(own);
       throw new StoreException(
           "ACQUIRE of the lease " + request.name() + " was abandoned", null, true);
@@ -309,21 +310,21 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       return failed(Failures.notConnected("EXTEND", name));
     }
     if (!isSame(session, own.session())) {
-      lose(own);
+      reportLost(own);
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
     long sentNanos = environment.nanoTime();
     return translateErrors(
         "EXTEND",
         name,
-        confirm("EXTEND", session, name)
+        readWithQuorum("EXTEND", session, name)
             .thenApply(
                 found -> {
                   if (found == null
                       || found.value().stat().getCzxid() != token
                       || !isOurs(session, owner, found.value())
                       || !own.extend(leaseMillis)) {
-                    lose(own);
+                    reportLost(own);
                     return LeaseExtension.LOST;
                   }
                   long valid = validMillis(leaseMillis, sentNanos, found.aliveUntilNanos());
@@ -344,7 +345,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Reads a lock's current node. The result is null if the node or the session is gone. */
-  private CompletionStage<Session.@Nullable WriteResult<Session.Node>> confirm(
+  private CompletionStage<Session.@Nullable WriteResult<Session.Node>> readWithQuorum(
       String operation, Session session, String name) {
     String path;
     try {
@@ -354,7 +355,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     CompletableFuture<Session.@Nullable WriteResult<Session.Node>> result =
         new CompletableFuture<>();
-    CompletionStage<Session.WriteResult<Session.Node>> confirmed = session.confirm(operation, path);
+    CompletionStage<Session.WriteResult<Session.Node>> confirmed =
+        session.readWithQuorum(operation, path);
     confirmed.whenComplete(
         (found, error) -> {
           if (error == null) {
@@ -369,7 +371,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return result;
   }
 
-  private void lose(Acquisition own) {
+  private void reportLost(Acquisition own) {
     own.end();
     own.notifyWatchers(Signal.LOST);
     // Release the node anyway, in case its session has survived.
@@ -395,7 +397,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     own.end();
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
     CompletableFuture<Boolean> one = own.registerRelease(mine);
-    if (isMine(one, mine)) {
+    if (isSameFuture(one, mine)) {
       CompletionStage<Boolean> attempt = mine;
       attempt.whenComplete(
           (freed, error) -> {
@@ -427,12 +429,12 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   @SuppressWarnings("ReferenceEquality") // Tests which future was registered.
-  private static boolean isMine(CompletableFuture<?> one, CompletableFuture<?> mine) {
+  private static boolean isSameFuture(CompletableFuture<?> one, CompletableFuture<?> mine) {
     return one == mine;
   }
 
   private CompletableFuture<Boolean> deleteIfOwned(Session session, String name, String owner) {
-    return confirm("RELEASE", session, name)
+    return readWithQuorum("RELEASE", session, name)
         .thenCompose(
             found -> {
               if (found == null || !isOurs(session, owner, found.value())) {
@@ -497,10 +499,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     try {
       path = nodes.path(name);
     } catch (Exception e) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
     if (closed.get()) {
-      return NoHints.INSTANCE;
+      return NoOpSubscription.INSTANCE;
     }
     ReleaseSubscription[] self = new ReleaseSubscription[1];
     ReleaseSubscription made =
@@ -544,9 +546,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     Watcher watcher =
         event -> {
           if (!ended.get() && event.getType() == Watcher.Event.EventType.NodeDeleted) {
-            lose(own);
+            reportLost(own);
           } else if (!ended.get() && event.getState() == Watcher.Event.KeeperState.Expired) {
-            lose(own);
+            reportLost(own);
           }
         };
     CompletionStage<Stat> watching = own.session().watch(path, watcher);
@@ -557,11 +559,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           }
           if (error == null) {
             if (stat.getCzxid() != own.token()) {
-              lose(own);
+              reportLost(own);
             }
           } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
               || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
-            lose(own);
+            reportLost(own);
           } else {
             own.notifyWatchers(Signal.SUSPECT);
           }
@@ -573,10 +575,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       case SUSPENDED -> acquisitions.values().forEach(own -> own.notifyWatchers(Signal.SUSPECT));
       case LOST -> {
         sessions.onLost();
-        loseOtherSessions();
+        reportOldSessionLeasesLost();
       }
       case CONNECTED, RECONNECTED -> {
-        loseOtherSessions();
+        reportOldSessionLeasesLost();
         subscriptions.forEach(ReleaseSubscription::start);
       }
       default -> {
@@ -586,11 +588,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Reports the leases of earlier sessions as lost, or all leases if there is no session. */
-  private void loseOtherSessions() {
+  private void reportOldSessionLeasesLost() {
     Session now = sessions.current();
     for (Acquisition own : acquisitions.values()) {
       if (now == null || !isSame(now, own.session())) {
-        lose(own);
+        reportLost(own);
       }
     }
   }
@@ -607,7 +609,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return translateErrors(
         "INSPECT",
         name,
-        confirm("INSPECT", session, name)
+        readWithQuorum("INSPECT", session, name)
             .thenApply(
                 found ->
                     found == null
@@ -665,10 +667,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       if (holding) {
         // Leave the session open. Holders may still be working, and closing it would let others
         // acquire their locks.
-        ownFactory.end();
+        ownFactory.detachAllAndClose();
       }
       client.close();
-      ownFactory.end();
+      ownFactory.detachAllAndClose();
     }
   }
 }

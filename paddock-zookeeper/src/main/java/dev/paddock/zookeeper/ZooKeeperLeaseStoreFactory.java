@@ -82,7 +82,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     } catch (Exception e) {
       if (own != null) {
         client.close();
-        own.end();
+        own.detachAllAndClose();
       }
       throw translateError(e);
     }

@@ -102,7 +102,7 @@ final class DetachableZooKeeperIT {
     gate.open.countDown();
 
     assertThat(left).succeedsWithin(LIMIT);
-    assertThat(client.awaitEnd((int) LIMIT.toMillis())).isTrue();
+    assertThat(client.awaitThreadsStopped((int) LIMIT.toMillis())).isTrue();
     assertThat(client.getState().isAlive()).isFalse();
   }
 
@@ -112,9 +112,9 @@ final class DetachableZooKeeperIT {
     DetachableZooKeeper former =
         (DetachableZooKeeper)
             factory.newZooKeeper(server().getConnectString(), SESSION_MILLIS, NOBODY, false);
-    factory.end();
+    factory.detachAllAndClose();
 
-    assertThat(former.awaitEnd((int) LIMIT.toMillis())).isTrue();
+    assertThat(former.awaitThreadsStopped((int) LIMIT.toMillis())).isTrue();
     assertThatThrownBy(
             () -> factory.newZooKeeper(server().getConnectString(), SESSION_MILLIS, NOBODY, false))
         .isInstanceOf(IllegalStateException.class);

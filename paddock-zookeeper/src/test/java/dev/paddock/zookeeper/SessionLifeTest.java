@@ -18,12 +18,12 @@ final class SessionLifeTest {
 
   @Test
   void write_inAFreshSession_countsFromItsBeginning() {
-    assertThat(new SessionLife(TIMEOUT, 0).onWrite(seconds(1))).isEqualTo(TIMEOUT);
+    assertThat(new SessionExpiryTracker(TIMEOUT, 0).onWrite(seconds(1))).isEqualTo(TIMEOUT);
   }
 
   @Test
   void write_afterThingsSaid_countsFromTheLastThatWasReported() {
-    SessionLife life = new SessionLife(TIMEOUT, 0);
+    SessionExpiryTracker life = new SessionExpiryTracker(TIMEOUT, 0);
     for (int second = 1; second <= 9; second++) {
       life.onAnswer(seconds(second));
     }
@@ -33,7 +33,7 @@ final class SessionLifeTest {
 
   @Test
   void write_afterAPause_promisesLittleUntilTheSessionHasSpokenAgain() {
-    SessionLife life = new SessionLife(TIMEOUT, 0);
+    SessionExpiryTracker life = new SessionExpiryTracker(TIMEOUT, 0);
     // Nothing was said for most of the time-out: the leader may be about to end the session.
     assertThat(life.onWrite(seconds(7)) - seconds(7)).isEqualTo(seconds(1));
     assertThat(life.onWrite(seconds(8)) - seconds(8)).isZero();

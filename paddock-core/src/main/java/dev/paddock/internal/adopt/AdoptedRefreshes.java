@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the early refreshes of one adopted cache, and reports their outcomes to the schedule. */
 final class AdoptedRefreshes implements Refreshes {
   /** Requests the lease for a value that is due for a refresh. */
-  interface Requests {
+  interface RefreshRequester {
     Claim refresh(
         byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
   }
@@ -48,13 +48,14 @@ final class AdoptedRefreshes implements Refreshes {
   private final String name;
   private final RunningRefreshes running;
   private final RefreshSchedule schedule;
-  private final SelfReads selfReads = new SelfReads();
-  private final Requests requests;
+  private final SelfReadDetector selfReads = new SelfReadDetector();
+  private final RefreshRequester requests;
 
   /** For each method, how many more hits inside transactions will trigger the warning. */
   private final Map<Object, AtomicInteger> hitsUntilWarning = new ConcurrentHashMap<>();
 
-  AdoptedRefreshes(EngineContext engine, CacheConfiguration<?, ?> config, Requests requests) {
+  AdoptedRefreshes(
+      EngineContext engine, CacheConfiguration<?, ?> config, RefreshRequester requests) {
     this.env = engine.env();
     this.running = engine.refreshes();
     this.maxLoadNanos = config.maxLoadTime().toNanos();
@@ -65,12 +66,12 @@ final class AdoptedRefreshes implements Refreshes {
 
   @Override
   public boolean isDue(byte[] key, @Nullable Object method, boolean inTransaction) {
-    KeyState state = schedule.key(key);
+    KeyState state = schedule.stateOf(key);
     warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, ANY_METHOD), inTransaction);
     return schedule.onHit(state)
         && !inTransaction
         && running.hasRoom()
-        && schedule.tryTakeCheck(state);
+        && schedule.tryStartCheck(state);
   }
 
   private void warnIfAlwaysInTransaction(Object method, boolean inTransaction) {
@@ -99,9 +100,9 @@ final class AdoptedRefreshes implements Refreshes {
   @Override
   public Claim claim(
       byte[] key, byte[] hit, @Nullable Duration timeToLive, boolean blocking, Claimant claimant) {
-    KeyState state = schedule.key(key);
+    KeyState state = schedule.stateOf(key);
     long ttl = nanos(timeToLive);
-    StoredEntry due = schedule.dueValue(state, ttl);
+    StoredEntry due = schedule.refreshCondition(state, ttl);
     if (due == null) {
       return new RefreshClaim(
           CompletableFuture.completedFuture(new Claim.Unstored(null)), new CompletableFuture<>());
@@ -147,7 +148,7 @@ final class AdoptedRefreshes implements Refreshes {
 
   /** Resets a missed key's schedule, and returns an observer that records its new expiry. */
   GrantObserver onMiss(byte[] key) {
-    KeyState state = schedule.key(key);
+    KeyState state = schedule.stateOf(key);
     schedule.forget(state);
     return new GrantObserver() {
       private volatile boolean loaded;
@@ -172,22 +173,22 @@ final class AdoptedRefreshes implements Refreshes {
 
   private final class Refresh implements GrantObserver, RunningRefreshes.Refresh {
     private final KeyState state;
-    private final byte[] hit;
+    private final byte[] oldBytes;
     private final boolean blocking;
     private final long startNanos = env.nanoTime();
-    private final @Nullable KnownExpiry replaced;
+    private final @Nullable KnownExpiry oldExpiry;
     private volatile long grantedNanos;
 
-    Refresh(KeyState state, byte[] hit, boolean blocking) {
+    Refresh(KeyState state, byte[] oldBytes, boolean blocking) {
       this.blocking = blocking;
       this.state = state;
-      this.hit = hit;
-      this.replaced = state.expiry;
+      this.oldBytes = oldBytes;
+      this.oldExpiry = state.expiry;
     }
 
     @Override
     public boolean hasOldValueExpired() {
-      return replaced != null && replaced.hasExpired(env.nanoTime());
+      return oldExpiry != null && oldExpiry.hasExpired(env.nanoTime());
     }
 
     @Override
@@ -205,7 +206,7 @@ final class AdoptedRefreshes implements Refreshes {
     @Override
     public boolean accepts(byte[] bytes) {
       long now = env.nanoTime();
-      if (Arrays.equals(bytes, hit) && selfReads.isSelfRead(state, now - grantedNanos, now)) {
+      if (Arrays.equals(bytes, oldBytes) && selfReads.isSelfRead(state, now - grantedNanos, now)) {
         return false;
       }
       state.suspectedSelfRead = null;

@@ -47,7 +47,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 public final class CacheCoordinator<K, V> implements Coordinator {
-  private static final byte[] UNCACHED = NO_KEY.getBytes(UTF_8);
+  private static final byte[] PERMIT_ONLY_KEY = NO_KEY.getBytes(UTF_8);
 
   private final CacheParts<K, V> cache;
   private final FlightTable<K, V> flights;
@@ -55,7 +55,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final BooleanSupplier enabled;
   private final @Nullable AdoptedRefreshes refreshes;
   private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
-  private final Set<ClaimCall<K, V>> unanswered = ConcurrentHashMap.newKeySet();
+  private final Set<ClaimCall<K, V>> pendingClaims = ConcurrentHashMap.newKeySet();
   private final Observation observation;
   private final UnreadableKeys unreadableKeys;
   private final UnprotectedLoads unprotectedLoads = new UnprotectedLoads();
@@ -74,7 +74,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.unreadableKeys = new UnreadableKeys(cache);
     this.observation = new Observation(() -> cache.engine().env().nanoTime());
     this.refreshes =
-        cache.early().isOn() && cache.config().keyFormat() instanceof RawValues
+        cache.earlyRefresh().isOn() && cache.config().keyFormat() instanceof RawValues
             ? new AdoptedRefreshes(cache.engine(), cache.config(), this::refresh)
             : null;
   }
@@ -83,7 +83,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   public Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
     if (unreadable == null) {
-      return enter(key, blocking, null, claimant, onMiss(key));
+      return startClaim(key, blocking, null, claimant, onMiss(key));
     }
     StoreKey storeKey = storeKey(key);
     boolean holdsValue = !KeyRange.key(key).isSignal();
@@ -93,7 +93,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     boolean bypassed = unreadableKeys.isBypassed(storeKey);
     long startNanos = cache.engine().env().nanoTime();
     Claim claim =
-        enter(
+        startClaim(
             key,
             blocking,
             holdsValue ? unreadable : null,
@@ -114,45 +114,45 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public Claim claimInPlaceOf(byte[] key, boolean blocking, byte[] outdated, Claimant claimant) {
-    return enter(key, blocking, outdated, claimant, onMiss(key));
+    return startClaim(key, blocking, outdated, claimant, onMiss(key));
   }
 
   private GrantObserver onMiss(byte[] key) {
     return refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
   }
 
-  private Claim enter(
+  private Claim startClaim(
       byte[] key,
       boolean blocking,
       byte @Nullable [] replaced,
       Claimant claimant,
       GrantObserver observer) {
-    ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
+    ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
     if (replaced != null) {
-      call.next.replace(RawValues.seen(replaced));
+      call.nextAttempt.replace(RawValues.asStoredEntry(replaced));
     }
     if (admit(call)) {
-      flights.enter(List.of(call), false);
+      flights.joinOrStart(List.of(call), false);
     }
     return call;
   }
 
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, boolean outage, Claimant claimant) {
-    ClaimCall<K, V> call = call(key, options, blocking, claimant, GrantObserver.NONE);
-    call.next.stayInProcess(() -> outage && !readsFail && writes().isIdle());
+    ClaimCall<K, V> call = newCall(key, options, blocking, claimant, GrantObserver.NONE);
+    call.nextAttempt.stayInProcess(() -> outage && !readsFail && writes().isIdle());
     if (outage) {
       readsFail = true;
     }
     if (admit(call)) {
-      flights.enter(List.of(call), false);
+      flights.joinOrStart(List.of(call), false);
     }
     return call;
   }
 
   @Override
   public boolean needsOwnLoad(byte[] key, Claimant claimant) {
-    return flights.doubts.needsOwnLoad(storeKey(key), claimant);
+    return flights.keysInDoubt.needsOwnLoad(storeKey(key), claimant);
   }
 
   @Override
@@ -162,7 +162,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   private Claim refresh(
       byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer) {
-    ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
+    ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
     if (admit(call)) {
       flights.refreshAlone(call, due);
     }
@@ -183,7 +183,12 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim acquirePermit(boolean blocking, Claimant claimant) {
     ClaimCall<K, V> call =
-        call(UNCACHED, options.otherwise(Otherwise.fail()), blocking, claimant, GrantObserver.NONE);
+        newCall(
+            PERMIT_ONLY_KEY,
+            options.otherwise(Otherwise.fail()),
+            blocking,
+            claimant,
+            GrantObserver.NONE);
     if (!enabled.getAsBoolean()) {
       call.answer().complete(new Claim.Unstored(null));
     } else if (admit(call)) {
@@ -214,7 +219,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void releaseWaiters() {
     if (bypass != null) {
-      unanswered.forEach(ClaimCall::release);
+      pendingClaims.forEach(ClaimCall::release);
     }
   }
 
@@ -241,17 +246,17 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void configureOverload(
       List<Class<? extends Throwable>> exceptions, Supplier<String> setting) {
-    flights.waiting.configureOverload(exceptions, setting);
+    flights.waitPolicy.configureOverload(exceptions, setting);
   }
 
   @Override
   public void configureUnseenDeleteNote(Supplier<String> setting) {
-    flights.doubts.recommend(setting);
+    flights.keysInDoubt.setSuggestedSetting(setting);
   }
 
   @Override
   public @Nullable String unseenDeleteNote() {
-    return flights.doubts.note();
+    return flights.keysInDoubt.unseenDeleteMessage();
   }
 
   @Override
@@ -261,8 +266,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @SuppressWarnings(
       "unchecked") // The cast is safe, because a claim's key is never passed to a loader or
-                   // fallback.
-  private ClaimCall<K, V> call(
+  // fallback.
+  private ClaimCall<K, V> newCall(
       byte[] key,
       CallOptions<K, V> terms,
       boolean blocking,
@@ -280,12 +285,12 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   private boolean admit(ClaimCall<K, V> call) {
     // Register before reading bypass, so that a concurrent switch cannot miss this claim.
-    unanswered.add(call);
+    pendingClaims.add(call);
     var unused =
         call.answer()
             .whenComplete(
                 (answer, failure) -> {
-                  unanswered.remove(call);
+                  pendingClaims.remove(call);
                   if (failure instanceof CancellationException) {
                     call.release();
                   }
@@ -306,10 +311,10 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     if (readsFail) {
       readsFail = false;
     }
-    if (hit && !flights.waiting.recent.isEmpty()) {
-      flights.waiting.recent.forget(storeKey(key));
+    if (hit && !flights.waitPolicy.recentUnstored.isEmpty()) {
+      flights.waitPolicy.recentUnstored.forget(storeKey(key));
     }
-    if (!cache.engine().events().on() && cache.engine().problems().isEmpty()) {
+    if (!cache.engine().events().hasListeners() && cache.engine().problems().isEmpty()) {
       return;
     }
     if (hit) {
@@ -327,7 +332,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void onShared(Claim claim) {
     if (claim.answer().join() instanceof GrantedLoad<?, ?> unused) {
-      unused.avoided();
+      unused.markAvoided();
     }
     ClaimCall<?, ?> call = (ClaimCall<?, ?>) claim;
     cache.events().loadAvoided(call.storeKey, call.waited);

@@ -9,7 +9,10 @@ import dev.paddock.internal.claim.KeyRange;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The latest unconfirmed put or eviction of a key. Guarded by the lock of its {@link Ledger}. */
+/**
+ * The latest unconfirmed put or eviction of a key. Guarded by the lock of its {@link
+ * UnconfirmedWrites}.
+ */
 final class KeyWrite {
   /** How this process's readers treat the key meanwhile, from least to most strict. */
   enum ReadGuard {

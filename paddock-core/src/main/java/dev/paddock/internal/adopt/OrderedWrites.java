@@ -7,9 +7,9 @@ package dev.paddock.internal.adopt;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.adopt.Clear.State;
 import dev.paddock.internal.adopt.KeyWrite.ReadGuard;
-import dev.paddock.internal.adopt.Ledger.SendDecision;
+import dev.paddock.internal.adopt.PendingClear.State;
+import dev.paddock.internal.adopt.UnconfirmedWrites.SendDecision;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and replays the writes of one adopted cache. {@link Ledger} holds their state.
+ * Sends and replays the writes of one adopted cache. {@link UnconfirmedWrites} holds their state.
  *
  * <p>An eviction is one command if it can be sent immediately. Otherwise, and in a replay, it first
  * revokes the lease, so that every earlier load either has its fill refused or its value deleted.
@@ -47,7 +47,7 @@ final class OrderedWrites implements Writes {
 
   private final CacheParts<?, ?> cache;
   private final Executor executor;
-  private final Ledger ledger;
+  private final UnconfirmedWrites ledger;
   private final Revocations revocations;
 
   /** Twice {@code maxLoadTime}, because an abandoned load can still store its result. */
@@ -57,7 +57,7 @@ final class OrderedWrites implements Writes {
     this.cache = cache;
     this.executor = executor;
     this.longestLoad = cache.config().maxLoadTime().multipliedBy(2);
-    this.ledger = new Ledger(cache, this::replay);
+    this.ledger = new UnconfirmedWrites(cache, this::replay);
     this.revocations = new Revocations(cache, flights, ledger);
   }
 
@@ -91,11 +91,11 @@ final class OrderedWrites implements Writes {
     Object result = null;
     try {
       if (command == null) {
-        outcome(sender.start(write::remove));
+        awaitStep(sender.start(write::remove));
       } else {
         CompletableFuture<?> revoked = sender.start(write::revoke);
-        outcome(revoked.isDone() ? revoked : DONE);
-        sender.await(write.turn());
+        awaitStep(revoked.isDone() ? revoked : DONE);
+        sender.await(write.whenReadyToSend());
         result = command.send();
       }
     } catch (Throwable e) {
@@ -111,7 +111,7 @@ final class OrderedWrites implements Writes {
   }
 
   /** Waits for a step, and throws its failure as the client has raised it. */
-  private static void outcome(CompletableFuture<?> step) {
+  private static void awaitStep(CompletableFuture<?> step) {
     try {
       step.get();
     } catch (ExecutionException e) {
@@ -139,17 +139,17 @@ final class OrderedWrites implements Writes {
     }
 
     @Override
-    public CompletableFuture<?> turn() {
+    public CompletableFuture<?> whenReadyToSend() {
       CompletableFuture<?> busy = ledger.runningCommands(write.key);
-      return busy.isDone() ? busy : new Attempt(cache.engine(), busy).settled();
+      return busy.isDone() ? busy : new WriteAttempt(cache.engine(), busy).settled();
     }
 
     @Override
     public CompletableFuture<?> remove() {
-      return revocations.canEvict(change) && turn().isDone()
+      return revocations.canEvictInOneCommand(change) && whenReadyToSend().isDone()
           ? revocations.evict(change)
           : revoke()
-              .thenCompose(revoked -> turn())
+              .thenCompose(revoked -> whenReadyToSend())
               .thenCompose(turn -> write.deleter.delete(write.key.bytes(), null));
     }
 
@@ -166,14 +166,14 @@ final class OrderedWrites implements Writes {
 
   private final class ForegroundClear implements Write {
     private final Change change;
-    private final Clear clear;
+    private final PendingClear clear;
     private final CompletableFuture<?> earlierPuts;
 
     ForegroundClear(Change change) {
       this.change = change;
       List<Runnable> steps = new ArrayList<>();
       List<CompletableFuture<?>> evictions = new ArrayList<>();
-      this.clear = register(change, State.FOREGROUND, steps, evictions);
+      this.clear = registerClear(change, State.FOREGROUND, steps, evictions);
       this.earlierPuts = CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
       steps.forEach(Runnable::run);
     }
@@ -184,14 +184,14 @@ final class OrderedWrites implements Writes {
     }
 
     @Override
-    public CompletableFuture<?> turn() {
-      return new Attempt(cache.engine(), earlierPuts).settled();
+    public CompletableFuture<?> whenReadyToSend() {
+      return new WriteAttempt(cache.engine(), earlierPuts).settled();
     }
 
     @Override
     public CompletableFuture<?> remove() {
       return revoke()
-          .thenCompose(revoked -> turn())
+          .thenCompose(revoked -> whenReadyToSend())
           .thenCompose(
               turn -> clear.deleter.deleteAll(clear.range.bytes(), new Deleter.Sweep() {}));
     }
@@ -226,7 +226,8 @@ final class OrderedWrites implements Writes {
     revocations.detachInProcess(change.range());
     if (!change.range().isPattern()) {
       KeyWrite write = ledger.add(change.range(), change.deleter(), false, true);
-      if (revocations.canEvict(change) && ledger.decide(write) instanceof SendDecision.Send) {
+      if (revocations.canEvictInOneCommand(change)
+          && ledger.decideSend(write) instanceof SendDecision.Send) {
         sendNow(write, null, () -> revocations.evict(change));
       } else {
         startEviction(write, change.own());
@@ -234,20 +235,20 @@ final class OrderedWrites implements Writes {
       return;
     }
     List<Runnable> steps = new ArrayList<>();
-    Clear clear = register(change, State.BACKGROUND, steps, new ArrayList<>());
+    PendingClear clear = registerClear(change, State.BACKGROUND, steps, new ArrayList<>());
     steps.forEach(Runnable::run);
-    sweep(clear, revocations.revokeAll(clear));
+    runClear(clear, revocations.revokeAll(clear));
   }
 
   /**
    * Records a clear, and a separate eviction for each key that needs its own ordering: a key whose
    * put may reach Redis after the clear, and a key that a background clear's caller is loading.
    */
-  private Clear register(
+  private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
     return ledger.withLock(
         () -> {
-          Clear clear = ledger.add(change.range(), change.deleter(), state);
+          PendingClear clear = ledger.add(change.range(), change.deleter(), state);
           Set<KeyRange> keys = new LinkedHashSet<>(ledger.putsWithin(clear));
           if (state == State.BACKGROUND) {
             keys.addAll(revocations.ownKeys(change, clear));
@@ -273,7 +274,7 @@ final class OrderedWrites implements Writes {
   }
 
   private void start(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
-    List<GrantedLoad<?, ?>> own = revocations.own(change);
+    List<GrantedLoad<?, ?>> own = revocations.callerLoadsOfKey(change);
     own.forEach(load -> load.fillAfter(write.attempt));
     CompletableFuture<?> revoked = revocations.revoke(change);
     // A put may block while it connects, so it must not run on the store's I/O thread.
@@ -292,7 +293,7 @@ final class OrderedWrites implements Writes {
   }
 
   private void send(KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    SendDecision decision = ledger.decide(write);
+    SendDecision decision = ledger.decideSend(write);
     if (decision instanceof SendDecision.Skip skip) {
       skip.outcome().thenAccept(write.attempt::complete);
     } else if (decision instanceof SendDecision.Wait wait) {
@@ -304,7 +305,7 @@ final class OrderedWrites implements Writes {
 
   private void sendNow(
       KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    Attempt.call(command)
+    WriteAttempt.call(command)
         .whenComplete(
             (ignored, failure) -> {
               ledger.onSent(write);
@@ -317,17 +318,17 @@ final class OrderedWrites implements Writes {
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
-      ledger.succeeded(write);
+      ledger.recordSuccess(write);
     } else {
       queued =
-          ledger.failed(write, value == null ? null : RawValues.digest(value), failure)
-              || overflow(write.key, write.deleter, () -> ledger.forget(write));
+          ledger.recordFailure(write, value == null ? null : RawValues.digest(value), failure)
+              || handleFullQueue(write.key, write.deleter, () -> ledger.forget(write));
     }
     write.attempt.complete(failure == null);
     return queued;
   }
 
-  private Deleter.Sweep batchesOf(Clear clear) {
+  private Deleter.Sweep batchesOf(PendingClear clear) {
     return new Deleter.Sweep() {
       @Override
       public List<byte[]> beginBatch(List<byte[]> found) {
@@ -343,13 +344,13 @@ final class OrderedWrites implements Writes {
     };
   }
 
-  private void sweep(Clear clear, CompletableFuture<?> revoked) {
+  private void runClear(PendingClear clear, CompletableFuture<?> revoked) {
     Deleter.Sweep sweep = batchesOf(clear);
     revoked
         .thenCompose(
             ignored ->
                 clear.deleter.isDirect() || ledger.beginUnfilteredClear(clear)
-                    ? Attempt.call(() -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
+                    ? WriteAttempt.call(() -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
                         .thenApply(deleted -> true)
                     : DONE)
         .whenComplete(
@@ -359,27 +360,27 @@ final class OrderedWrites implements Writes {
             });
   }
 
-  private boolean recordOutcome(Clear clear, @Nullable Throwable failure) {
+  private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
-      ledger.succeeded(clear);
+      ledger.recordSuccess(clear);
     } else {
       queued =
-          ledger.failed(clear, failure)
-              || overflow(clear.range, clear.deleter, () -> ledger.forget(clear));
+          ledger.recordFailure(clear, failure)
+              || handleFullQueue(clear.range, clear.deleter, () -> ledger.forget(clear));
     }
     clear.attempt.complete(failure == null);
     return queued;
   }
 
-  private boolean overflow(KeyRange range, Deleter deleter, Runnable forget) {
+  private boolean handleFullQueue(KeyRange range, Deleter deleter, Runnable forget) {
     return !cache.engine().isClosed()
-        && ledger.overflow(range, deleter, deleter.scopeOf(range), forget);
+        && ledger.handleFullQueue(range, deleter, deleter.scopeOf(range), forget);
   }
 
   @Override
-  public Pending fence(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
-    return revocations.fence(ranges, deleter, own);
+  public Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
+    return revocations.revokeRanges(ranges, deleter, own);
   }
 
   // ---------------------------------------------------------------- reads and replay
@@ -405,7 +406,7 @@ final class OrderedWrites implements Writes {
       return null;
     }
     KeyRange key = KeyRange.key(bytes);
-    Attempt fence = revocations.pending(key);
+    WriteAttempt fence = revocations.pending(key);
     KeyWrite repair = ledger.evictIfCleared(key);
     if (repair != null) {
       startEviction(repair, List.of());
@@ -414,19 +415,19 @@ final class OrderedWrites implements Writes {
     if (write == null || ledger.withLock(() -> write.guard == ReadGuard.NONE)) {
       return fence;
     }
-    Attempt attempt = retry(write, write.deleter);
+    WriteAttempt attempt = retry(write, write.deleter);
     return fence == null ? attempt : attempt.and(fence);
   }
 
   /** Returns a write's attempt, after starting another if the last one failed. */
-  private Attempt retry(KeyWrite write, Deleter revoker) {
+  private WriteAttempt retry(KeyWrite write, Deleter revoker) {
     if (ledger.restart(write)) {
       startEviction(write, revoker, List.of());
     }
     // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
     return ledger.withLock(
         () ->
-            new Attempt(
+            new WriteAttempt(
                 cache.engine(),
                 write.attempt,
                 write.attemptNanos,
@@ -450,30 +451,31 @@ final class OrderedWrites implements Writes {
   }
 
   private CompletableFuture<?> replayClear(KeyRange range) {
-    Clear clear = ledger.queuedClear(range);
+    PendingClear clear = ledger.queuedClear(range);
     if (clear == null) {
       return DONE;
     }
     if (ledger.restart(clear)) {
-      sweep(
+      runClear(
           clear,
-          Attempt.call(clear.deleter::checkShards).thenCompose(up -> revocations.revokeAll(clear)));
+          WriteAttempt.call(clear.deleter::checkShards)
+              .thenCompose(up -> revocations.revokeAll(clear)));
     }
     return clear.attempt;
   }
 
   @Override
-  public CompletableFuture<?> finishWith(Deleter spare) {
+  public CompletableFuture<?> resendUnconfirmed(Deleter spare) {
     List<CompletionStage<?>> all = new ArrayList<>();
     for (KeyWrite write : ledger.unconfirmedKeys()) {
       byte[] key = write.key.bytes();
       all.add(
           spare
-              .revoke(List.of(write.key, write.key.twin()))
+              .revoke(List.of(write.key, write.key.toggleSignalPrefix()))
               .thenCompose(revoked -> spare.delete(key, write.digest))
               .thenRun(() -> recordOutcome(write, null, null)));
     }
-    for (Clear clear : ledger.unconfirmedClears()) {
+    for (PendingClear clear : ledger.unconfirmedClears()) {
       byte[] pattern = clear.range.bytes();
       all.add(
           spare
@@ -491,7 +493,7 @@ final class OrderedWrites implements Writes {
 
   /** Replays the queue now, and again after the running writes, since those may fail too. */
   CompletableFuture<?> drain() {
-    return CompletableFuture.allOf(ledger.queue.flush(), ledger.attempts())
+    return CompletableFuture.allOf(ledger.queue.flush(), ledger.whenAttemptsEnd())
         .thenCompose(ended -> ledger.queue.flush());
   }
 

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long MIN_WINDOW_NANOS = SECOND_NANOS / 10;
-  private static final long NO_EXPIRY_NANOS = 60 * SECOND_NANOS;
+  private static final long NO_EXPIRY_RECHECK_NANOS = 60 * SECOND_NANOS;
   private static final long ROUNDING_MILLIS = 2;
-  private static final int WINDOW_LOADS = 3;
+  private static final int WINDOW_LOAD_TIME_FACTOR = 3;
   private static final int MAX_DOUBLINGS = 5;
 
   /** The cap on TTLs, so that nanosecond arithmetic cannot overflow. */
@@ -40,7 +40,7 @@ final class RefreshSchedule {
   private final long minBackoffNanos;
   private final long maxLoadNanos;
   private final RefreshTable keys = new RefreshTable();
-  private final LoadTimes loads = new LoadTimes();
+  private final LoadTimes loadTimes = new LoadTimes();
 
   /** The most recently seen TTL, used as an estimate for keys whose TTL is unknown. */
   private volatile long lastTtlNanos;
@@ -57,7 +57,7 @@ final class RefreshSchedule {
     return (timeToLive.compareTo(MAX_TTL) > 0 ? MAX_TTL : timeToLive).toNanos();
   }
 
-  KeyState key(byte[] key) {
+  KeyState stateOf(byte[] key) {
     return keys.of(key, env.nanoTime(), firstCheckNanos());
   }
 
@@ -74,23 +74,23 @@ final class RefreshSchedule {
   boolean onHit(KeyState key) {
     long now = env.nanoTime();
     if (key.hits < RefreshTable.HOT_HITS) {
-      if (beta > 0 && lastTtlNanos > 0 && now - key.sinceNanos > lastTtlNanos) {
+      if (beta > 0 && lastTtlNanos > 0 && now - key.hitsSinceNanos > lastTtlNanos) {
         forget(key);
       }
       key.hits++;
     }
     boolean hot = key.hits >= RefreshTable.HOT_HITS;
-    return now - key.checkNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
+    return now - key.nextCheckNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
   }
 
   /** Elects one of the callers that found the key due to request the refresh. */
-  boolean tryTakeCheck(KeyState key) {
+  boolean tryStartCheck(KeyState key) {
     long now = env.nanoTime();
-    long check = key.checkNanos.get();
+    long check = key.nextCheckNanos.get();
     if (key.scheduled && now - check < 0) {
       return false;
     }
-    boolean taken = key.checkNanos.compareAndSet(check, now + SECOND_NANOS);
+    boolean taken = key.nextCheckNanos.compareAndSet(check, now + SECOND_NANOS);
     key.scheduled = true;
     return taken;
   }
@@ -100,8 +100,9 @@ final class RefreshSchedule {
     if (beta == 0) {
       return (long) ((double) ttlNanos * (1 - refreshFraction));
     }
-    long load = Math.max(key.loadNanos, MILLISECONDS.toNanos(loads.usualMillis()));
-    long window = Math.max(MIN_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_LOADS * load);
+    long load = Math.max(key.loadNanos, MILLISECONDS.toNanos(loadTimes.usualMillis()));
+    long window =
+        Math.max(MIN_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_LOAD_TIME_FACTOR * load);
     return Math.min(ttlNanos / 2, (long) (beta * (double) window));
   }
 
@@ -112,7 +113,8 @@ final class RefreshSchedule {
     }
     key.failures = 0;
     key.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
-    scheduleCheck(key, leftNanos == 0 ? NO_EXPIRY_NANOS : untilDue(key, leftNanos, ttlNanos));
+    scheduleCheck(
+        key, leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : untilDue(key, leftNanos, ttlNanos));
   }
 
   /**
@@ -135,7 +137,7 @@ final class RefreshSchedule {
    *
    * @param ttlNanos what a refresh would store the value with; 0 for no expiry
    */
-  @Nullable StoredEntry dueValue(KeyState key, long ttlNanos) {
+  @Nullable StoredEntry refreshCondition(KeyState key, long ttlNanos) {
     if (ttlNanos == 0) {
       onExpiry(key, 0, 0);
       return null;
@@ -160,7 +162,7 @@ final class RefreshSchedule {
   }
 
   void onStored(KeyState key, long ttlNanos, long loadNanos) {
-    loads.add(NANOSECONDS.toMillis(loadNanos) + 1);
+    loadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
     key.loadNanos = loadNanos;
     onNewValue(key, ttlNanos);
   }
@@ -173,7 +175,7 @@ final class RefreshSchedule {
 
   private void onNewValue(KeyState key, long ttlNanos) {
     key.hits = 0;
-    key.sinceNanos = env.nanoTime();
+    key.hitsSinceNanos = env.nanoTime();
     onExpiry(key, ttlNanos, ttlNanos);
   }
 
@@ -197,14 +199,14 @@ final class RefreshSchedule {
   void forget(KeyState key) {
     long now = env.nanoTime();
     key.hits = 0;
-    key.sinceNanos = now;
+    key.hitsSinceNanos = now;
     key.scheduled = false;
     key.expiry = null;
-    key.checkNanos.set(now + firstCheckNanos());
+    key.nextCheckNanos.set(now + firstCheckNanos());
   }
 
   private void scheduleCheck(KeyState key, long nanos) {
-    key.checkNanos.set(env.nanoTime() + nanos);
+    key.nextCheckNanos.set(env.nanoTime() + nanos);
     key.scheduled = true;
   }
 }

@@ -29,15 +29,15 @@ final class RefreshTable {
     private final long hash;
 
     /** The time from which a hit may request a refresh. */
-    final AtomicLong checkNanos;
+    final AtomicLong nextCheckNanos;
 
-    /** Whether {@link #checkNanos} is based on the value's TTL or a backoff, not on a guess. */
+    /** Whether {@link #nextCheckNanos} is based on the value's TTL or a backoff, not on a guess. */
     volatile boolean scheduled;
 
-    /** The hits since {@link #sinceNanos}, up to {@link #HOT_HITS}. */
+    /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_HITS}. */
     volatile int hits;
 
-    volatile long sinceNanos;
+    volatile long hitsSinceNanos;
     volatile @Nullable KnownExpiry expiry;
     volatile long loadNanos;
     volatile int failures;
@@ -45,15 +45,15 @@ final class RefreshTable {
     volatile boolean refreshing;
 
     /** The duration of this process's last load of the key after a miss; 0 if none. */
-    volatile long missNanos;
+    volatile long missLoadNanos;
 
-    /** The expiry of a value whose refreshes are discarded; see {@link SelfReads}. */
+    /** The expiry of a value whose refreshes are discarded; see {@link SelfReadDetector}. */
     volatile @Nullable KnownExpiry suspectedSelfRead;
 
-    private KeyState(long hash, long nowNanos, long checkNanos) {
+    private KeyState(long hash, long nowNanos, long nextCheckNanos) {
       this.hash = hash;
-      this.sinceNanos = nowNanos;
-      this.checkNanos = new AtomicLong(checkNanos);
+      this.hitsSinceNanos = nowNanos;
+      this.nextCheckNanos = new AtomicLong(nextCheckNanos);
     }
   }
 
@@ -100,7 +100,7 @@ final class RefreshTable {
     if (key.refreshing) {
       return HOT_HITS + 1;
     }
-    long overdue = nowNanos - key.checkNanos.get();
-    return overdue > key.checkNanos.get() - key.sinceNanos ? 0 : key.hits;
+    long overdue = nowNanos - key.nextCheckNanos.get();
+    return overdue > key.nextCheckNanos.get() - key.hitsSinceNanos ? 0 : key.hits;
   }
 }

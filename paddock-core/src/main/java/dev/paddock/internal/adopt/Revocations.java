@@ -6,7 +6,7 @@ package dev.paddock.internal.adopt;
 
 import static java.util.stream.Collectors.groupingBy;
 
-import dev.paddock.internal.adopt.Clear.State;
+import dev.paddock.internal.adopt.PendingClear.State;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
@@ -33,20 +33,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the loads that were running at a write from storing their values or serving later callers.
  * It revokes their leases in the store, and detaches them in this process. A load that makes the
- * write itself is exempt. Both of a value's engine keys are covered; see {@link KeyRange#twin}.
+ * write itself is exempt. Both of a value's engine keys are covered; see {@link
+ * KeyRange#toggleSignalPrefix}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed revocation is not repeated.
 final class Revocations {
-  private static final int BATCH = 250;
+  private static final int BATCH_SIZE = 250;
 
   private final CacheParts<?, ?> cache;
   private final FlightTable<?, ?> flights;
-  private final Ledger ledger;
+  private final UnconfirmedWrites ledger;
 
   /** The revocations in progress, by the application's Redis key. */
-  private final Map<KeyRange, Attempt> running = new ConcurrentHashMap<>();
+  private final Map<KeyRange, WriteAttempt> running = new ConcurrentHashMap<>();
 
-  Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, Ledger ledger) {
+  Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, UnconfirmedWrites ledger) {
     this.cache = cache;
     this.flights = flights;
     this.ledger = ledger;
@@ -60,7 +61,7 @@ final class Revocations {
    * Returns the revocation that a reader of the key must wait for, if any. If a pattern revocation
    * covers the key, this revokes the key separately, so that the reader need not wait for the scan.
    */
-  @Nullable Attempt pending(KeyRange key) {
+  @Nullable WriteAttempt pending(KeyRange key) {
     Runnable own =
         ledger.<@Nullable Runnable>withLock(
             () -> {
@@ -88,30 +89,31 @@ final class Revocations {
       Predicate<KeyRange> matcher = changed.matcher();
       flights.inProcessKeys().removeIf(key -> matcher.test(range(key).onRouteOf(changed)));
     } else {
-      bothRoutes(changed).forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));
+      valueAndSignalKeys(changed)
+          .forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));
     }
   }
 
   /** Revokes leases. Batches are sent concurrently, as any delay lets outdated loads store. */
-  Pending fence(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
+  Pending revokeRanges(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     ranges.forEach(this::detachInProcess);
     List<CompletableFuture<?>> commands = new ArrayList<>();
     List<KeyRange> keys = ranges.stream().filter(range -> !range.isPattern()).toList();
     Map<KeyRange, List<Grant>> ownByKey =
         own.stream().collect(groupingBy(grant -> ((GrantedLoad<?, ?>) grant).key()));
-    for (int from = 0; from < keys.size(); from += BATCH) {
+    for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
       CompletableFuture<Boolean> done = new CompletableFuture<>();
       commands.add(done);
-      List<KeyRange> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
+      List<KeyRange> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
       List<Grant> ownOfBatch =
           batch.stream()
-              .flatMap(Revocations::bothRoutes)
+              .flatMap(Revocations::valueAndSignalKeys)
               .flatMap(key -> ownByKey.getOrDefault(key, List.of()).stream())
               .toList();
       register(batch, deleter, ownOfBatch, done).run();
     }
     for (KeyRange pattern : ranges.stream().filter(KeyRange::isPattern).toList()) {
-      Clear clear = ledger.add(pattern, deleter, State.REVOKING);
+      PendingClear clear = ledger.add(pattern, deleter, State.REVOKING);
       commands.add(clear.attempt);
       revoke(new Change(pattern, null, deleter, own), clear)
           .whenComplete(
@@ -120,13 +122,13 @@ final class Revocations {
                 clear.attempt.complete(true);
               });
     }
-    return new Attempt.Series(cache.engine(), commands);
+    return new WriteAttempt.Series(cache.engine(), commands);
   }
 
   /** Makes readers of these keys wait for their revocation. Returns the task that sends it. */
   private Runnable register(
       List<KeyRange> keys, Deleter deleter, List<Grant> own, CompletableFuture<Boolean> done) {
-    Attempt attempt = new Attempt(cache.engine(), done);
+    WriteAttempt attempt = new WriteAttempt(cache.engine(), done);
     keys.forEach(key -> running.put(key.onRouteOf(KeyRange.ALL), attempt));
     return () ->
         revoke(keys, null, deleter, own)
@@ -150,8 +152,8 @@ final class Revocations {
     List<Runnable> detach = new ArrayList<>();
     List<KeyRange> batch = new ArrayList<>();
     List<Supplier<CompletionStage<?>>> commands = new ArrayList<>();
-    for (KeyRange key : keys.stream().flatMap(Revocations::bothRoutes).toList()) {
-      GrantedLoad<?, ?> own = own(grants, key).findAny().orElse(null);
+    for (KeyRange key : keys.stream().flatMap(Revocations::valueAndSignalKeys).toList()) {
+      GrantedLoad<?, ?> own = callerLoadsOfKey(grants, key).findAny().orElse(null);
       detach.add(own == null ? () -> flights.detach(ledger.toStoreKey(key)) : own::detachOthers);
       String owner = own == null ? null : own.owner();
       if (own != null && owner != null) {
@@ -166,12 +168,12 @@ final class Revocations {
         () -> detach.forEach(Runnable::run),
         () ->
             CompletableFuture.allOf(
-                commands.stream().map(Attempt::call).toArray(CompletableFuture[]::new)));
+                commands.stream().map(WriteAttempt::call).toArray(CompletableFuture[]::new)));
   }
 
   /** Returns whether a single command can delete both the leases and the value. */
-  boolean canEvict(Change change) {
-    return change.deleter().isDirect() && own(change).isEmpty();
+  boolean canEvictInOneCommand(Change change) {
+    return change.deleter().isDirect() && callerLoadsOfKey(change).isEmpty();
   }
 
   CompletableFuture<?> evict(Change change) {
@@ -180,21 +182,21 @@ final class Revocations {
 
   void detach(KeyRange key) {
     flights.detach(ledger.toStoreKey(key));
-    flights.detach(ledger.toStoreKey(key.twin()));
+    flights.detach(ledger.toStoreKey(key.toggleSignalPrefix()));
   }
 
   /** Detaches loads before a command, and again after it for those that began in between. */
   private static CompletableFuture<?> detachAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
-    return Attempt.call(command).whenComplete((ignored, failure) -> detach.run());
+    return WriteAttempt.call(command).whenComplete((ignored, failure) -> detach.run());
   }
 
-  CompletableFuture<?> revoke(Change change, Clear clear) {
+  CompletableFuture<?> revoke(Change change, PendingClear clear) {
     List<KeyRange> own = ownKeys(change, clear);
     CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.own());
     if (clear.state == State.REVOKING) {
-      own.forEach(key -> ledger.withLock(() -> clear.exempt.put(key, true)));
+      own.forEach(key -> ledger.withLock(() -> clear.exemptKeys.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
     // The caller's clear deletes later writes too, so their keys' leases must be revoked.
@@ -202,11 +204,12 @@ final class Revocations {
   }
 
   /** Revokes the leases that a clear covers, except those that a later write has revoked. */
-  CompletableFuture<?> revokeAll(Clear clear) {
-    return revokeAll(clear, key -> ledger.withLock(() -> clear.exempt.getOrDefault(key, false)));
+  CompletableFuture<?> revokeAll(PendingClear clear) {
+    return revokeAll(
+        clear, key -> ledger.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
   }
 
-  private CompletableFuture<?> revokeAll(Clear clear, Predicate<KeyRange> exempt) {
+  private CompletableFuture<?> revokeAll(PendingClear clear, Predicate<KeyRange> exempt) {
     Predicate<KeyRange> due = key -> clear.matches(key) && !exempt.test(key);
     return detachAround(
         () -> flights.detachAll(key -> due.test(range(key).onRouteOf(clear.range))),
@@ -220,26 +223,28 @@ final class Revocations {
         .filter(load -> load.isOpenIn(cache) && load.isCurrent());
   }
 
-  private Stream<GrantedLoad<?, ?>> own(List<Grant> grants, KeyRange key) {
+  private Stream<GrantedLoad<?, ?>> callerLoadsOfKey(List<Grant> grants, KeyRange key) {
     return ownLoads(grants).filter(load -> load.key().equals(key));
   }
 
   /** Returns the loads of the changed key whose own loader is making this change. */
-  List<GrantedLoad<?, ?>> own(Change change) {
+  List<GrantedLoad<?, ?>> callerLoadsOfKey(Change change) {
     return change.own().isEmpty()
         ? List.of()
-        : bothRoutes(change.range()).flatMap(key -> own(change.own(), key)).toList();
+        : valueAndSignalKeys(change.range())
+            .flatMap(key -> callerLoadsOfKey(change.own(), key))
+            .toList();
   }
 
-  List<KeyRange> ownKeys(Change change, Clear clear) {
+  List<KeyRange> ownKeys(Change change, PendingClear clear) {
     return ownLoads(change.own())
         .map(load -> load.key().onRouteOf(clear.range))
         .filter(clear::matches)
         .toList();
   }
 
-  private static Stream<KeyRange> bothRoutes(KeyRange key) {
-    return Stream.of(key, key.twin());
+  private static Stream<KeyRange> valueAndSignalKeys(KeyRange key) {
+    return Stream.of(key, key.toggleSignalPrefix());
   }
 
   private KeyRange range(StoreKey key) {

@@ -10,7 +10,7 @@
  *   <li>{@code OrderedWrites} sends and replays writes, {@code Ledger} tracks the unconfirmed ones,
  *       and {@code Revocations} revokes leases.
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
- *       AdoptedRefreshes} runs it. {@code SelfReads} recognizes one that has read the cache.
+ *       AdoptedRefreshes} runs it. {@code SelfReadDetector} recognizes one that has read the cache.
  * </ul>
  *
  * <p>A caller whose own read has failed shares a load only with other such callers. In an ordinary

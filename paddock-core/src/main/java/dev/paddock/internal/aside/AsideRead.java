@@ -8,15 +8,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.LoadFailedException;
-import dev.paddock.internal.aside.AsideKey.Timing;
 import dev.paddock.internal.aside.AsideKey.Unavailable;
+import dev.paddock.internal.aside.AsideKey.WriteTiming;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.client.AppKey;
-import dev.paddock.internal.client.AppKey.Reach;
+import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.internal.client.UncommittedLoad;
@@ -56,12 +56,12 @@ final class AsideRead<V, E extends Exception> {
     if (isLoadingOnThisThread()) {
       return key.load(loader);
     }
-    missed = key.reach == Reach.FLEET;
+    missed = key.sharingScope == SharingScope.FLEET;
     if (OpenLoad.skipsProtection(key.engine())) {
       return storeWithoutLease(loader.load());
     }
     if (missed ? !mayTakeLease() : !key.isDirect()) {
-      key.reach = Reach.CALLER;
+      key.sharingScope = SharingScope.CALLER;
     } else {
       key.dropFillAtCommit();
     }
@@ -78,8 +78,9 @@ final class AsideRead<V, E extends Exception> {
   }
 
   private boolean mayTakeLease() {
-    Timing timing = key.timing();
-    return timing == Timing.IMMEDIATE || (timing == Timing.AT_COMMIT && !key.holdsTooManyFills());
+    WriteTiming timing = key.timing();
+    return timing == WriteTiming.IMMEDIATE
+        || (timing == WriteTiming.AT_COMMIT && !key.holdsTooManyFills());
   }
 
   private boolean isLoadingOnThisThread() {
@@ -106,13 +107,13 @@ final class AsideRead<V, E extends Exception> {
 
   private @Nullable V read() {
     try {
-      return key.<@Nullable V>guarded(
+      return key.<@Nullable V>withCircuitBreaker(
           () -> {
             awaitOwnWrites();
             return key.read();
           });
     } catch (Unavailable e) {
-      key.reach = Reach.OUTAGE;
+      key.sharingScope = SharingScope.OUTAGE;
       coordinator.suspectOutage();
       return null;
     }
@@ -139,10 +140,10 @@ final class AsideRead<V, E extends Exception> {
   @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
   private @Nullable V claim(AppKey.@Nullable Hit<V> due) throws E {
     // The loader's class identifies the call site. No argument is known apart from the key.
-    Supplier<Claimant> caller = () -> key.claimant().calling(loader.getClass(), List.of());
+    Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
       return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::load);
-    } catch (ClaimLoop.PassedOn passed) {
+    } catch (ClaimLoop.SharedFailureException passed) {
       Duration backoff = key.engine().configuration().coolDown();
       if (passed.failure() instanceof RuntimeException
           || (backoff.isZero() && passed.failure() instanceof Exception)) {
@@ -155,17 +156,17 @@ final class AsideRead<V, E extends Exception> {
 
   private @Nullable V load(OpenLoad load) throws E {
     V value = load.<@Nullable V, E>run(() -> key.load(loader));
-    load.returned();
+    load.markReturned();
     AsideValue<V> result = key.toStorable(value);
     if (result == null) {
       return value;
     }
     if (!load.isGranted()) {
       load.skip();
-      if (missed && (key.reach == Reach.CALLER || key.bypass() != null)) {
+      if (missed && (key.sharingScope == SharingScope.CALLER || key.bypass() != null)) {
         result.write();
       }
-    } else if (load.followsEviction() && key.timing() == Timing.AT_COMMIT) {
+    } else if (load.followsEviction() && key.timing() == WriteTiming.AT_COMMIT) {
       // A fill would reach Redis before the transaction's queued write, which would then overwrite
       // it.
       result.write();
@@ -178,7 +179,7 @@ final class AsideRead<V, E extends Exception> {
     } else {
       // If the transaction may have changed the row, its value must overwrite that of an older
       // load.
-      load.signal(load.grant().isInDoubt() ? result::replace : result::writeIfAbsent);
+      load.writeAndNotify(load.grant().isInDoubt() ? result::replace : result::writeIfAbsent);
     }
     return value;
   }
@@ -190,7 +191,7 @@ final class AsideRead<V, E extends Exception> {
     }
     Supplier<Fill> fill =
         () -> load.fill(bytes, result.timeToLive(), completedFuture(true), true).join();
-    if (missed && key.timing() == Timing.AT_COMMIT) {
+    if (missed && key.timing() == WriteTiming.AT_COMMIT) {
       load.defer();
       key.fillAtCommit(
           load,

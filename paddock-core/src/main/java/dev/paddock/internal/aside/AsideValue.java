@@ -53,12 +53,12 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
 
   /** Overwrites the key, and returns whether the value was written. */
   boolean replace() {
-    return guarded(this::set);
+    return writeUnlessUnavailable(this::set);
   }
 
   /** Returns whether the value was written. */
   boolean writeIfAbsent() {
-    return guarded(() -> key.writeIfAbsent(value, timeToLive));
+    return writeUnlessUnavailable(() -> key.writeIfAbsent(value, timeToLive));
   }
 
   private boolean set() {
@@ -66,9 +66,9 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     return true;
   }
 
-  private boolean guarded(BooleanSupplier write) {
+  private boolean writeUnlessUnavailable(BooleanSupplier write) {
     try {
-      return key.guarded(() -> writeIfSerializable(write));
+      return key.withCircuitBreaker(() -> writeIfSerializable(write));
     } catch (Unavailable e) {
       return false;
     }

@@ -73,14 +73,14 @@ final class BatchDelete<V> {
           return all(writes, own ? Write::revoke : Write::remove);
         };
     try {
-      first.send(() -> writer.joined(start), CompletableFuture::isDone).join();
+      first.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause
           ? cause
           : new StoreException("a delete failed", e.getCause(), true);
     }
     if (own) {
-      all(writes, Write::turn).join();
+      all(writes, Write::whenReadyToSend).join();
       delete(batch);
     }
   }

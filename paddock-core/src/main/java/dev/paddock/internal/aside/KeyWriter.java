@@ -27,12 +27,12 @@ public interface KeyWriter<V> {
   Deleter deleter();
 
   /** Starts several writes with a deleter that may combine their first commands into one. */
-  default CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+  default CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {
     return writes.apply(deleter());
   }
 
   /** Leaves out Paddock's own keys, such as locks, which a wide pattern matches too. */
-  static List<byte[]> withoutOwn(List<byte[]> keys) {
+  static List<byte[]> withoutPaddockKeys(List<byte[]> keys) {
     return keys.stream().filter(key -> !KeyRange.key(key).text().startsWith("pdk:")).toList();
   }
 

@@ -5,7 +5,7 @@
 package dev.paddock.internal.aside;
 
 import dev.paddock.CacheAside.ValueLoader;
-import dev.paddock.internal.aside.AsideKey.Timing;
+import dev.paddock.internal.aside.AsideKey.WriteTiming;
 import dev.paddock.internal.claim.Observation;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +31,8 @@ record PlainRead<V, E extends Exception>(
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
       // An extra read would add an unexpected reply to the caller's pipeline or MULTI.
-      if (observation != null && key.timing() != Timing.UNKNOWN) {
-        observation.check(this::hit);
+      if (observation != null && key.timing() != WriteTiming.UNKNOWN) {
+        observation.sampleAvoidableLoad(this::hit);
       }
       result.write();
     }

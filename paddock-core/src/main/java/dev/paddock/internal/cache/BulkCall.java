@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 final class BulkCall<K, V> extends Call<K, V> {
   private record Failed(Throwable cause) {}
 
-  private static final Object LEFT = new Object();
+  private static final Object CALLER_LEFT = new Object();
 
   private final BulkRead<K, V> read;
 
-  /** A {@link Lookup}, a {@link Failed} or {@link #LEFT}; null until the call ends. */
+  /** A {@link Lookup}, a {@link Failed} or {@link #CALLER_LEFT}; null until the call ends. */
   private final AtomicReference<@Nullable Object> outcome = new AtomicReference<>();
 
   private final AtomicBoolean loaded = new AtomicBoolean();
@@ -39,12 +39,12 @@ final class BulkCall<K, V> extends Call<K, V> {
 
   @Override
   public boolean execute(Step step) {
-    return !isGone()
+    return !hasEnded()
         && read.execute(
             new Step() {
               @Override
               public void run() {
-                if (isGone()) {
+                if (hasEnded()) {
                   step.dropped();
                 } else {
                   try {
@@ -98,7 +98,7 @@ final class BulkCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public boolean isGone() {
+  public boolean hasEnded() {
     return outcome.get() != null;
   }
 
@@ -109,7 +109,7 @@ final class BulkCall<K, V> extends Call<K, V> {
 
   /** Ends the call without a result, because the bulk read's caller has left. */
   void leave() {
-    outcome.compareAndSet(null, LEFT);
+    outcome.compareAndSet(null, CALLER_LEFT);
   }
 
   /** Returns the result, or null if the call has not succeeded. */

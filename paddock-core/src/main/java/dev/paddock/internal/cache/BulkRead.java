@@ -75,8 +75,8 @@ final class BulkRead<K, V> {
   /** The number of keys whose calls have started. Confined to the serialized tasks. */
   private int startedKeys;
 
-  private final AtomicInteger unanswered;
-  private final AtomicInteger unloaded;
+  private final AtomicInteger unansweredKeys;
+  private final AtomicInteger keysStillLoading;
 
   /** Runs steps on the calling thread; null for an asynchronous read. */
   private final @Nullable BlockingCall<K, V> caller;
@@ -104,9 +104,9 @@ final class BulkRead<K, V> {
       userKeys.putIfAbsent(storeKeys.get(i), keys.get(i));
     }
     this.distinctKeys = List.copyOf(userKeys.keySet());
-    this.unanswered = new AtomicInteger(distinctKeys.size());
-    this.unloaded = new AtomicInteger(distinctKeys.size());
-    BulkLoad.Context onExecutor = step -> engine.execute(step::run);
+    this.unansweredKeys = new AtomicInteger(distinctKeys.size());
+    this.keysStillLoading = new AtomicInteger(distinctKeys.size());
+    BulkLoad.StepExecutor onExecutor = step -> engine.execute(step::run);
     distinctKeys.stream()
         .filter(key -> LoadStack.isLoading(cache.space(), key))
         .forEach(recursiveKeys::add);
@@ -217,14 +217,14 @@ final class BulkRead<K, V> {
   }
 
   void onKeyLoaded() {
-    if (unloaded.decrementAndGet() == 0 && caller != null) {
+    if (keysStillLoading.decrementAndGet() == 0 && caller != null) {
       caller.onLoadDone();
     }
   }
 
   void onAnswered(BulkCall<K, V> call) {
     foreground.stopWaitingFor(call.storeKey);
-    if (unanswered.decrementAndGet() > 0) {
+    if (unansweredKeys.decrementAndGet() > 0) {
       return;
     }
     if (caller != null) {
@@ -324,7 +324,7 @@ final class BulkRead<K, V> {
   }
 
   /** Returns the future for the application. Cancelling it ends the read. */
-  <R> CompletableFuture<R> view(Function<BulkResult<K, V>, R> mapper) {
+  <R> CompletableFuture<R> resultFuture(Function<BulkResult<K, V>, R> mapper) {
     CompletableFuture<R> view = new CompletableFuture<>();
     CompletionStage<BulkResult<K, V>> ended = done;
     ended.whenComplete(

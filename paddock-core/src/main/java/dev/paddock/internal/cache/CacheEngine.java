@@ -40,14 +40,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One cache: checks arguments and passes calls to {@link ReadPath} and {@link Changes}. */
+/** One cache: checks arguments and passes calls to {@link ReadPath} and {@link WritePath}. */
 final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
   private final CallOptions<K, V> defaults;
   final CacheParts<K, V> parts;
   final ReadPath<K, V> reads;
-  final Changes changes;
+  final WritePath writePath;
   private final CacheCoordinator<K, V> coordinator;
 
   /** Batches single reads for the cache's bulk loader; null if it has none. */
@@ -60,7 +60,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     this.parts = parts;
     this.reads = new ReadPath<>(parts, gate);
     this.coordinator = new CacheCoordinator<>(parts, reads.flights, defaults, () -> reads.enabled);
-    this.changes = new Changes(parts, reads.flights, coordinator);
+    this.writePath = new WritePath(parts, reads.flights, coordinator);
     BulkLoader<K, V> bulkLoader = config.bulkLoader();
     this.coalesced = bulkLoader == null ? null : new CoalescedLoads<>(parts, bulkLoader);
   }
@@ -82,7 +82,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public int queuedInvalidations() {
-    return changes.invalidations.queued() + coordinator.queued();
+    return writePath.invalidations.queued() + coordinator.queued();
   }
 
   @Override
@@ -140,7 +140,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   public CompletableFuture<@Nullable V> getAsync(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    return startAsync(key, loader, options, false).view();
+    return startAsync(key, loader, options, false).resultFuture();
   }
 
   @Override
@@ -157,7 +157,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   public CompletableFuture<@Nullable V> refresh(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    return startAsync(key, loader, options, true).view();
+    return startAsync(key, loader, options, true).resultFuture();
   }
 
   @Override
@@ -223,7 +223,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       return CompletableFuture.completedFuture(BulkRead.<K, V>emptyResult().values());
     }
     read.begin();
-    return read.view(result -> BulkRead.values(name(), keys, result));
+    return read.resultFuture(result -> BulkRead.values(name(), keys, result));
   }
 
   @Override
@@ -245,7 +245,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       return CompletableFuture.completedFuture(BulkRead.emptyResult());
     }
     read.begin();
-    return read.view(result -> result);
+    return read.resultFuture(result -> result);
   }
 
   /** Returns null if there are no keys. */
@@ -358,7 +358,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public void put(K key, @Nullable V value, CallOptions<K, V> options) {
-    changes.awaitInOrder(
+    writePath.awaitInOrder(
         () -> storeKey(key), store(key, value, options, true), "storing", () -> {});
   }
 
@@ -373,7 +373,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     checkTags(options);
     StoreKey storeKey = storeKey(key);
     if (value == null && options.timeToLive() == null && config.negativeTimeToLive().isZero()) {
-      return changes.invalidate(storeKey, blocking);
+      return writePath.invalidate(storeKey, blocking);
     }
     EntryCoder.Payload payload = parts.coder().encode(value);
     if (!parts.coder().fits(payload)) {
@@ -385,82 +385,85 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
               + ": raise it, or store less");
     }
     EntryFactory.Ttl ttl = parts.entries().ttl(options.timeToLive(), value == null, null);
-    return changes.put(storeKey, payload, ttl, options.tags(), blocking);
+    return writePath.put(storeKey, payload, ttl, options.tags(), blocking);
   }
 
   @Override
   public void invalidate(K key) {
-    changes.awaitInOrder(
+    writePath.awaitInOrder(
         () -> storeKey(key),
-        changes.invalidate(storeKey(key), true),
+        writePath.invalidate(storeKey(key), true),
         "invalidating",
-        () -> changes.invalidations.abandonKey(storeKey(key), true));
+        () -> writePath.invalidations.queueInterruptedKey(storeKey(key), true));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> invalidateAsync(K key) {
-    return changes.invalidate(storeKey(key), false);
+    return writePath.invalidate(storeKey(key), false);
   }
 
   @Override
   public void invalidateAll(Collection<? extends K> keys) {
-    Changes.await(
+    WritePath.await(
         invalidateAllAsync(keys),
         "invalidating",
-        () -> keys.forEach(key -> changes.invalidations.abandonKey(storeKey(key), true)));
+        () ->
+            keys.forEach(key -> writePath.invalidations.queueInterruptedKey(storeKey(key), true)));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> invalidateAllAsync(Collection<? extends K> keys) {
     Set<StoreKey> distinct = new LinkedHashSet<>();
     keys.forEach(key -> distinct.add(storeKey(key)));
-    return changes.invalidateAll(List.copyOf(distinct));
+    return writePath.invalidateAll(List.copyOf(distinct));
   }
 
   @Override
   public void invalidateTag(String tag) {
-    Changes.await(
+    WritePath.await(
         invalidateTagAsync(tag),
         "invalidating",
-        () -> changes.invalidations.abandonTag(Barriers.labelOf(tag), tag));
+        () -> writePath.invalidations.queueInterruptedTag(Barriers.labelOf(tag), tag));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> invalidateTagAsync(String tag) {
-    return raise(Barriers.labelOf(Limits.tag(tag)), tag, "invalidateTag");
+    return invalidateTagOrAll(Barriers.labelOf(Limits.tag(tag)), tag, "invalidateTag");
   }
 
   @Override
   public void clear() {
-    Changes.await(
-        clearAsync(), "clearing", () -> changes.invalidations.abandonTag(Barriers.ALL, null));
+    WritePath.await(
+        clearAsync(),
+        "clearing",
+        () -> writePath.invalidations.queueInterruptedTag(Barriers.ALL, null));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> clearAsync() {
-    return raise(Barriers.ALL, null, "clear");
+    return invalidateTagOrAll(Barriers.ALL, null, "clear");
   }
 
   @Override
   public void expire(K key) {
-    changes.awaitInOrder(
+    writePath.awaitInOrder(
         () -> storeKey(key),
-        changes.expire(storeKey(key), true),
+        writePath.expire(storeKey(key), true),
         "expiring",
-        () -> changes.invalidations.abandonKey(storeKey(key), false));
+        () -> writePath.invalidations.queueInterruptedKey(storeKey(key), false));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> expireAsync(K key) {
-    return changes.expire(storeKey(key), false);
+    return writePath.expire(storeKey(key), false);
   }
 
-  private CompletableFuture<@Nullable Void> raise(
+  private CompletableFuture<@Nullable Void> invalidateTagOrAll(
       String label, @Nullable String tag, String method) {
     Barriers barriers = parts.barriers();
     if (barriers == null) {
       throw tagsNotEnabled(method);
     }
-    return changes.raise(barriers, label, tag);
+    return writePath.invalidateTagOrAll(barriers, label, tag);
   }
 }

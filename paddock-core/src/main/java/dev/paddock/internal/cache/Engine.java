@@ -20,9 +20,9 @@ import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.LoadLimiters;
 import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.Flight;
+import dev.paddock.internal.store.DeferredStore;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
-import dev.paddock.internal.store.LateStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Invalidator;
@@ -65,7 +65,7 @@ public final class Engine {
   private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closed =
       new AtomicReference<>();
   private final AtomicReference<@Nullable Thread> shutdownHook = new AtomicReference<>();
-  private volatile @Nullable EngineContext adopted;
+  private volatile @Nullable EngineContext adoptedContext;
 
   /**
    * Creates an engine, which closes the environment and the store when it is closed.
@@ -103,10 +103,10 @@ public final class Engine {
       CacheConfiguration<K, V> configuration, boolean requiresCopies) {
     buildLock.lock();
     try {
-      EngineContext known = adopted;
+      EngineContext known = adoptedContext;
       if (known == null) {
-        known = context.on(gateway.store().adopted());
-        adopted = known;
+        known = context.withStore(gateway.store().adopted());
+        adoptedContext = known;
       }
       return open(known, configuration, requiresCopies);
     } finally {
@@ -115,7 +115,7 @@ public final class Engine {
   }
 
   private Stream<Gateway> gateways() {
-    return Stream.concat(Stream.ofNullable(adopted), Stream.of(context))
+    return Stream.concat(Stream.ofNullable(adoptedContext), Stream.of(context))
         .map(EngineContext::gateway);
   }
 
@@ -189,9 +189,9 @@ public final class Engine {
       overdue += flight.isOverdue() ? 1 : 0;
       longest = Math.max(longest, flight.loadingNanos());
     }
-    boolean connected = !(gateway.store() instanceof LateStore late) || late.isConnected();
+    boolean connected = !(gateway.store() instanceof DeferredStore late) || late.isConnected();
     // A lazily connected store that was never used counts as connected, to avoid false alerts.
-    boolean unneeded = gateway.store() instanceof LateStore late && late.isUnused();
+    boolean unneeded = gateway.store() instanceof DeferredStore late && late.isUnused();
     return new PaddockState(
         !context.isClosed(),
         connected || unneeded,
@@ -215,7 +215,7 @@ public final class Engine {
         new Thread(
             () -> {
               await(drain(false));
-              caches.values().forEach(cache -> cache.changes.invalidations.logLost());
+              caches.values().forEach(cache -> cache.writePath.invalidations.logLost());
             },
             "paddock-shutdown");
     shutdownHook.set(thread);
@@ -293,7 +293,7 @@ public final class Engine {
     List<CompletableFuture<?>> work = new ArrayList<>();
     flights(null).forEach(flight -> work.add(flight.stop(close)));
     work.addAll(limiters.stop());
-    caches.values().forEach(cache -> work.add(cache.changes.drain()));
+    caches.values().forEach(cache -> work.add(cache.writePath.drain()));
     CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
     Environment.Timer limit =
         context.schedule(
@@ -318,7 +318,7 @@ public final class Engine {
     context.stopped().complete(true);
     try {
       gateways().forEach(Gateway::close);
-      caches.values().forEach(cache -> cache.changes.close());
+      caches.values().forEach(cache -> cache.writePath.close());
       env.close();
       done.complete(null);
     } catch (RuntimeException | Error e) {

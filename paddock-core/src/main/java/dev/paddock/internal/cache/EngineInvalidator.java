@@ -100,13 +100,13 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     StoreKey key = writtenKey(invalidation);
     if (invalidation.kind() == Invalidation.Kind.KEY) {
       return cache != null
-          ? cache.changes.invalidateConfirmed(key)
+          ? cache.writePath.invalidateConfirmed(key)
           : call(key, () -> store.invalidate(key, invalidation.marginMillis()));
     }
     String tag = tag(invalidation);
     Barriers barriers = cache == null ? null : cache.parts.barriers();
     if (cache != null && barriers != null) {
-      return cache.changes.raiseConfirmed(barriers, label(tag), tag);
+      return cache.writePath.invalidateTagOrAllConfirmed(barriers, label(tag), tag);
     }
     BarrierRequest request =
         new BarrierRequest(
@@ -137,7 +137,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   public CompletionStage<?> flush() {
     return CompletableFuture.allOf(
         caches.values().stream()
-            .map(cache -> cache.changes.drain())
+            .map(cache -> cache.writePath.drain())
             .toArray(CompletableFuture[]::new));
   }
 
@@ -157,7 +157,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
           }
 
           @Override
-          public boolean mayBeApart(Invalidation target) {
+          public boolean mayBeOnOtherShard(Invalidation target) {
             return hiddenShards || !store.shardOf(writtenKey(target)).equals(store.shardOf(log));
           }
 

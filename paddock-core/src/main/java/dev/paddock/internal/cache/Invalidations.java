@@ -85,7 +85,7 @@ final class Invalidations {
   }
 
   /** Removes a value, or makes it stale unless {@code hard}. */
-  void key(StoreKey key, boolean hard, Consumer<@Nullable Failure> then) {
+  void invalidateKey(StoreKey key, boolean hard, Consumer<@Nullable Failure> then) {
     sendKey(
         key,
         hard,
@@ -98,7 +98,7 @@ final class Invalidations {
   }
 
   /** Invalidates a tag, or the whole cache if {@code tag} is null. */
-  void tag(
+  void invalidateTag(
       Barriers barriers, String label, @Nullable String tag, Consumer<@Nullable Failure> then) {
     sendTag(
         barriers,
@@ -162,30 +162,30 @@ final class Invalidations {
 
   /** Returns whether the invalidation will be replayed. */
   boolean queueKey(StoreKey key, boolean hard) {
-    boolean queued = offerKey(key, hard) || overflow(key);
+    boolean queued = offerKey(key, hard) || handleFullQueue(key);
     flights.detach(key);
-    return report(key, queued);
+    return reportQueued(key, queued);
   }
 
   /** Returns whether the invalidation will be replayed. */
   boolean queueTag(Barriers barriers, String label, @Nullable String tag) {
     StoreKey key = barriers.keyOf(label);
-    boolean queued = offerTag(barriers, label, tag) || overflow(key);
+    boolean queued = offerTag(barriers, label, tag) || handleFullQueue(key);
     cache.local().raised(label, 0);
-    return report(key, queued);
+    return reportQueued(key, queued);
   }
 
   /**
    * Queues an invalidation whose caller was interrupted, so that its next read can't see the old
    * value. A full queue is not reported, because the original command is still in progress.
    */
-  void abandonKey(StoreKey key, boolean hard) {
+  void queueInterruptedKey(StoreKey key, boolean hard) {
     offerKey(key, hard);
     flights.detach(key);
   }
 
-  /** As {@link #abandonKey}, for a tag or a clear. */
-  void abandonTag(String label, @Nullable String tag) {
+  /** As {@link #queueInterruptedKey}, for a tag or a clear. */
+  void queueInterruptedTag(String label, @Nullable String tag) {
     offerTag(requireNonNull(cache.barriers()), label, tag);
     cache.local().raised(label, 0);
   }
@@ -195,7 +195,7 @@ final class Invalidations {
         new Target(barriers.keyOf(label), true), () -> replayTag(barriers, label, tag));
   }
 
-  private boolean report(StoreKey key, boolean queued) {
+  private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
       // A concurrent read may have replayed it already.
@@ -206,7 +206,7 @@ final class Invalidations {
   }
 
   private boolean offerKey(StoreKey key, boolean hard) {
-    gateway.guard(name, pending);
+    gateway.registerReplayQueue(name, pending);
     return queue.add(new Target(key, false), rank(hard), () -> replayKey(key, hard));
   }
 
@@ -214,7 +214,7 @@ final class Invalidations {
     return hard ? 1 : 0;
   }
 
-  private boolean overflow(StoreKey key) {
+  private boolean handleFullQueue(StoreKey key) {
     if (closed) {
       return false;
     }
@@ -235,7 +235,8 @@ final class Invalidations {
 
   /** Clears again after {@code holdOff}, to remove values loaded from a lagging source. */
   private void clearAfterHoldOff() {
-    Runnable clear = () -> tag(requireNonNull(cache.barriers()), Barriers.ALL, null, failure -> {});
+    Runnable clear =
+        () -> invalidateTag(requireNonNull(cache.barriers()), Barriers.ALL, null, failure -> {});
     secondClear.getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L)).cancel();
   }
 

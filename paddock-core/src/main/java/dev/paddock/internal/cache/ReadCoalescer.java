@@ -37,7 +37,7 @@ final class ReadCoalescer<K, V> {
   private final Gateway gateway;
   private final OnRead<K, V> onRead;
   private final OnMissing<K, V> onMissing;
-  private final ConcurrentHashMap<StoreKey, Slot<K, V>> slots = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<StoreKey, WaitingCalls<K, V>> slots = new ConcurrentHashMap<>();
 
   ReadCoalescer(String cache, Gateway gateway, OnRead<K, V> onRead, OnMissing<K, V> onMissing) {
     this.cache = cache;
@@ -50,7 +50,7 @@ final class ReadCoalescer<K, V> {
    * The calls that wait for a key's next GET, as a lock-free stack. Only the thread that handles
    * the current GET's reply empties or ends it.
    */
-  private static final class Slot<K, V> {
+  private static final class WaitingCalls<K, V> {
     private final AtomicReference<@Nullable Object> newest = new AtomicReference<>();
 
     /** Adds a call; false if the slot has ended. */
@@ -97,15 +97,15 @@ final class ReadCoalescer<K, V> {
   }
 
   /** Reads on the caller's own thread, which may block for the reply if the call is blocking. */
-  void readHere(Call<K, V> call) {
+  void readOnCallerThread(Call<K, V> call) {
     read(call, call.blocks());
   }
 
   private void read(Call<K, V> call, boolean mayBlock) {
     while (true) {
-      Slot<K, V> slot = slots.get(call.storeKey);
+      WaitingCalls<K, V> slot = slots.get(call.storeKey);
       if (slot == null) {
-        Slot<K, V> mine = new Slot<>();
+        WaitingCalls<K, V> mine = new WaitingCalls<>();
         slot = slots.putIfAbsent(call.storeKey, mine);
         if (slot == null) {
           send(mine, call, mayBlock);
@@ -124,12 +124,12 @@ final class ReadCoalescer<K, V> {
    * @param mayBlock whether the current thread belongs to the only call, and may block for this
    *     reply
    */
-  private void send(Slot<K, V> slot, Call<K, V> first, boolean mayBlock) {
+  private void send(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
     // If a queued invalidation is replayed first, an I/O thread sends the GET, and must not block.
     Thread caller = mayBlock ? Thread.currentThread() : null;
-    gateway.ask(
+    gateway.callIfAvailable(
         cache,
         "GET",
         key,
@@ -185,7 +185,7 @@ final class ReadCoalescer<K, V> {
    * Adds the queued calls that have a loader to those that missed, which saves a GET. An outdated
    * miss is harmless to them, because their request for the lease reads the key again.
    */
-  private void addQueuedLoaders(List<Call<K, V>> calls, Slot<K, V> slot) {
+  private void addQueuedLoaders(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
     Call<K, V> next = slot.take();
     while (next != null) {
       Call<K, V> call = next;
@@ -199,7 +199,7 @@ final class ReadCoalescer<K, V> {
     }
   }
 
-  private void sendNext(Slot<K, V> slot, StoreKey key) {
+  private void sendNext(WaitingCalls<K, V> slot, StoreKey key) {
     while (true) {
       Call<K, V> first = slot.take();
       if (first != null) {

@@ -67,7 +67,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return null;
     }
     Lookup<V> found = from.get(requireNonNull(key, "key"));
-    if (found != null && engine.events().on()) {
+    if (found != null && engine.events().hasListeners()) {
       StoreKey known = from.storeKey(key);
       StoreKey storeKey =
           known == null ? cache.space().key(cache.config().keyFormat().format(key)) : known;
@@ -83,7 +83,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     call.nearStamp = from.stamp(call.storeKey);
-    Lookup<V> found = call.next.isForced() ? null : nearValue(call.key, call.options);
+    Lookup<V> found = call.nextAttempt.isForced() ? null : nearValue(call.key, call.options);
     if (found != null) {
       call.answer(found);
     }
@@ -96,7 +96,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return;
     }
     if (!tryNearCache(call) && !tryStartWithoutRead(call)) {
-      reads.readHere(call);
+      reads.readOnCallerThread(call);
     }
   }
 
@@ -109,10 +109,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       } else {
         flights.loadDirectly(call, loader);
       }
-    } else if (loader != null && (call.next.isForced() || call.options.isMissExpected())) {
-      flights.enter(List.of(call), false);
+    } else if (loader != null && (call.nextAttempt.isForced() || call.options.isMissExpected())) {
+      flights.joinOrStart(List.of(call), false);
     } else if (loader != null && flights.isMissKnown(call.storeKey)) {
-      miss(call);
+      handleMiss(call);
     } else {
       return false;
     }
@@ -145,14 +145,14 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       call.dropStaleFallback();
       if (engine.isClosed()) {
         call.fail(closed(call));
-      } else if (call.next.skipsRead() || call.options.isMissExpected()) {
+      } else if (call.nextAttempt.skipsRead() || call.options.isMissExpected()) {
         together.add(call);
       } else {
         reads.read(call);
       }
     }
     if (!together.isEmpty()) {
-      flights.enter(together, false);
+      flights.joinOrStart(together, false);
     }
   }
 
@@ -162,19 +162,19 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
 
   private void onRead(Call<K, V> call, @Nullable ReadReply reply, @Nullable StoreException error) {
     if (reply instanceof ReadReply.Found found) {
-      useRead(call, found.entry());
+      onEntryRead(call, found.entry());
     } else if (reply instanceof ReadReply.Unreadable unreadable) {
       events.unreadable(call.storeKey, unreadable.reason());
-      miss(call);
+      handleMiss(call);
     } else if (call.loader == null) {
       call.fail(
           error != null
               ? error
               : new StoreException("reading " + call.storeKey + " failed", null, false));
     } else {
-      call.next.onStoreFailed();
+      call.nextAttempt.onStoreFailed();
       if (!flights.serveOutageValue(call)) {
-        flights.enter(List.of(call), false);
+        flights.joinOrStart(List.of(call), false);
       }
     }
   }
@@ -183,7 +183,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private void onMissing(List<Call<K, V>> calls) {
     List<Call<K, V>> loading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
-      if (call.isGone()) {
+      if (call.hasEnded()) {
         continue;
       }
       reportMiss(call);
@@ -194,7 +194,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       }
     }
     if (!loading.isEmpty()) {
-      flights.enter(loading, true);
+      flights.joinOrStart(loading, true);
     }
   }
 
@@ -205,12 +205,12 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  private void miss(Call<K, V> call) {
+  private void handleMiss(Call<K, V> call) {
     reportMiss(call);
     if (call.loader == null) {
       call.answerInline(missing());
     } else {
-      flights.enter(List.of(call), false);
+      flights.joinOrStart(List.of(call), false);
     }
   }
 
@@ -230,22 +230,22 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
 
   private void replaceBroken(Call<K, V> call, StoredEntry entry, String reason) {
     events.unreadable(call.storeKey, reason);
-    call.next.replace(entry);
-    miss(call);
+    call.nextAttempt.replace(entry);
+    handleMiss(call);
   }
 
   @Override
   public void useAcquired(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
       events.unreadable(call.storeKey, "the store returned a value that this process can't read");
-      call.next.force();
-      miss(call);
+      call.nextAttempt.force();
+      handleMiss(call);
       return;
     }
 
     int[] tagStamps = tagStamps(entry);
     if (validate(call, entry, () -> useAcquired(call, entry))) {
-      hit(call, entry, tagStamps);
+      serveFresh(call, entry, tagStamps);
     }
   }
 
@@ -258,7 +258,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     Function<StoreKey, CompletionStage<ReadReply>> replies =
         gateway.readAll(calls.stream().map(call -> call.storeKey).toList());
     for (Call<K, V> call : calls) {
-      gateway.askInBatch(
+      gateway.awaitBatchRead(
           cache.config().name(),
           call.storeKey,
           calls.size(),
@@ -273,9 +273,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  private void useRead(Call<K, V> call, StoredEntry entry) {
+  private void onEntryRead(Call<K, V> call, StoredEntry entry) {
     int[] tagStamps = tagStamps(entry);
-    if (!validate(call, entry, () -> useRead(call, entry))) {
+    if (!validate(call, entry, () -> onEntryRead(call, entry))) {
       return;
     }
     call.onTagCheckPassed(entry);
@@ -283,18 +283,19 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     boolean fresh = now < entry.softExpiryMillis();
     if (!fresh && !call.acceptsStale(policy, entry)) {
       call.keepStaleFallback(policy, entry);
-      miss(call);
+      handleMiss(call);
       return;
     }
     boolean due =
         call.loader != null
             && (!fresh
-                || (cache.early().isOn() && cache.early().isDue(entry, now, engine.randomUnit())));
+                || (cache.earlyRefresh().isOn()
+                    && cache.earlyRefresh().isDue(entry, now, engine.randomUnit())));
     boolean onCaller = cache.config().refreshOnCaller();
     if (due && onCaller && flights.refresh(call, entry, fresh)) {
       return;
     }
-    boolean answered = fresh ? hit(call, entry, tagStamps) : serveStale(call, entry, now);
+    boolean answered = fresh ? serveFresh(call, entry, tagStamps) : serveStale(call, entry, now);
     if (answered && due && !onCaller) {
       flights.refresh(call, entry, fresh);
     }
@@ -315,7 +316,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     cache.local().watch();
     // Compared by identity: a newly read copy may enter the near cache, so it needs its own check.
     Barriers.Verdict verdict =
-        policy.verdict(call.storeKey, entry, call.startNanos, call.passedTagCheck() == entry);
+        policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {
       policy.resolve(
           entry,
@@ -343,8 +344,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       events.markerLost(call.storeKey);
     }
     events.outdated(call.storeKey);
-    call.next.replace(entry);
-    miss(call);
+    call.nextAttempt.replace(entry);
+    handleMiss(call);
   }
 
   /**
@@ -352,7 +353,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
    *
    * @param tagStamps the near cache's tag stamps from before the entry was validated
    */
-  private boolean hit(Call<K, V> call, StoredEntry entry, int @Nullable [] tagStamps) {
+  private boolean serveFresh(Call<K, V> call, StoredEntry entry, int @Nullable [] tagStamps) {
     Lookup<V> answer;
     if (entry.negative()) {
       answer = new Lookup<>(Lookup.State.ABSENT, null, false);
@@ -363,10 +364,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       }
       answer = new Lookup<>(Lookup.State.PRESENT, value, false);
     }
-    if (!call.reportShare(events)) {
+    if (!call.reportAvoidedLoad(events)) {
       events.hit(call.storeKey, entry.negative());
     }
-    flights.waiting.recent.forget(call.storeKey);
+    flights.waitPolicy.recentUnstored.forget(call.storeKey);
     if (near != null) {
 
       near.put(

@@ -9,9 +9,9 @@
  *   <li>{@code Engine} owns the lifecycle, and {@code CacheEngine} implements the API.
  *   <li>{@code ReadPath} answers a read, and {@code ReadCoalescer} shares its GET. A {@code
  *       BulkRead} runs one {@code BulkCall} per key.
- *   <li>{@code Changes} sends writes, and {@code WriteOrder} keeps their order.
- *   <li>{@code StoreAside} is cache-aside in plain Java, and {@code EngineInvalidator} delivers the
- *       outbox's rows.
+ *   <li>{@code WritePath} sends writes, and {@code WriteOrder} keeps their order.
+ *   <li>{@code StoreCacheAside} is cache-aside in plain Java, and {@code EngineInvalidator}
+ *       delivers the outbox's rows.
  * </ul>
  */
 @NullMarked

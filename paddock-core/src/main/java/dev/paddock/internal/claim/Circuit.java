@@ -17,13 +17,13 @@ public interface Circuit {
   @Nullable Throwable openedBy();
 
   /** Reports that a caller ran its method after a failed read, instead of failing. */
-  void onCallerSurvived();
+  void onReadErrorIgnored();
 
   /**
    * Returns whether the application has ignored a failed read during this outage. If so, further
    * reads can fail fast without failing their callers.
    */
-  boolean callersSurvive();
+  boolean callersIgnoreReadErrors();
 
   void answered();
 

@@ -55,7 +55,7 @@ public record Claimant(
         method, arguments, holdsConnection, 0, true, holdsLock, mayWrite, holdsPuts, observer);
   }
 
-  public Claimant calling(@Nullable Object other, @Nullable List<?> with) {
+  public Claimant withInvocation(@Nullable Object other, @Nullable List<?> with) {
     return new Claimant(
         other, with, holdsConnection, waitedNanos, alone, holdsLock, mayWrite, holdsPuts, observer);
   }

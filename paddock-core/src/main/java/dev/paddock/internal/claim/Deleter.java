@@ -78,7 +78,8 @@ public interface Deleter {
 
   /** Deletes a value and the leases of its key and signal key, in one command if possible. */
   default CompletionStage<?> evict(KeyRange key) {
-    return revoke(List.of(key, key.twin())).thenCompose(revoked -> delete(key.bytes(), null));
+    return revoke(List.of(key, key.toggleSignalPrefix()))
+        .thenCompose(revoked -> delete(key.bytes(), null));
   }
 
   /** Deletes a value, unless it has the given {@link RawValues#digest digest}. */

@@ -81,7 +81,7 @@ public non-sealed interface Grant extends Claim.Answer {
   CompletableFuture<?> giveUp();
 
   /** Completes once no other caller in this process waits for this load. */
-  CompletableFuture<?> unawaited();
+  CompletableFuture<?> whenNoWaiters();
 
   /**
    * Frees the lease while the load goes on, so that no other caller waits for it. Its fill counts

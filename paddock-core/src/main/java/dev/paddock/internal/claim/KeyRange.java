@@ -39,12 +39,12 @@ public record KeyRange(String text, boolean isPattern) {
    * Adds or removes the {@link #SIGNAL} prefix. A value's loads may use either <em>route</em>: its
    * own key, or its signal key.
    */
-  public KeyRange twin() {
+  public KeyRange toggleSignalPrefix() {
     return new KeyRange(isSignal() ? text.substring(SIGNAL.length()) : SIGNAL + text, isPattern);
   }
 
   public KeyRange onRouteOf(KeyRange other) {
-    return isSignal() == other.isSignal() ? this : twin();
+    return isSignal() == other.isSignal() ? this : toggleSignalPrefix();
   }
 
   /**

@@ -54,7 +54,7 @@ public final class Observation {
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
   /** Whether sampling waits for a successful read, because its own reads could time out. */
-  private volatile boolean failing = true;
+  private volatile boolean samplingSuspended = true;
 
   public Observation(LongSupplier clock) {
     this.clock = clock;
@@ -76,19 +76,19 @@ public final class Observation {
 
   public void onRead(boolean hit) {
     (hit ? hits : misses).increment();
-    if (failing) {
-      failing = false;
+    if (samplingSuspended) {
+      samplingSuspended = false;
     }
   }
 
   public void onFailedRead() {
     misses.increment();
-    failing = true;
+    samplingSuspended = true;
   }
 
   /** Notes that reads go unobserved from now on. Checks resume once a read has been answered. */
   public void pause() {
-    failing = true;
+    samplingSuspended = true;
   }
 
   /** Records the start of a load, and returns a callback to run once when the load ends. */
@@ -107,13 +107,16 @@ public final class Observation {
    * value meanwhile. Under heavy traffic, only a sample is checked. Call it before storing the
    * loaded value.
    */
-  public void check(Supplier<@Nullable Object> read) {
-    checkAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
+  public void sampleAvoidableLoad(Supplier<@Nullable Object> read) {
+    sampleAvoidableLoadAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
   }
 
-  /** Works like {@link #check}, with an asynchronous read that reaches Redis before the write. */
-  public void checkAsync(Supplier<CompletableFuture<?>> read) {
-    int weight = failing ? 0 : weight();
+  /**
+   * Works like {@link #sampleAvoidableLoad}, with an asynchronous read that reaches Redis before
+   * the write.
+   */
+  public void sampleAvoidableLoadAsync(Supplier<CompletableFuture<?>> read) {
+    int weight = samplingSuspended ? 0 : nextSampleWeight();
     if (weight > 0) {
       var unused =
           completedFuture(true)
@@ -124,7 +127,7 @@ public final class Observation {
                       onCheck(found != null, weight);
                     } else {
                       // The application did not ask for this read, so it must not see the failure.
-                      failing = true;
+                      samplingSuspended = true;
                     }
                   });
     }
@@ -140,7 +143,7 @@ public final class Observation {
     avoidable.add(stored ? weight : 0);
   }
 
-  private int weight() {
+  private int nextSampleWeight() {
     long now = clock.getAsLong();
     long start = windowStartNanos.get();
     if (now - start >= SECOND_NANOS && windowStartNanos.compareAndSet(start, now)) {

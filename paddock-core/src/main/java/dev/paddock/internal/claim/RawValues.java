@@ -30,7 +30,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
   private static final int PREFIX = Integer.BYTES + Long.BYTES;
 
   /** The longest TTL. In milliseconds, it fits the 16 digits of a script argument. */
-  private static final Duration LONGEST = Duration.ofSeconds(1_000_000_000_000L);
+  private static final Duration MAX_TTL = Duration.ofSeconds(1_000_000_000_000L);
 
   private final ConfirmLoads confirmLoads;
 
@@ -64,12 +64,12 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     if (timeToLive == null || timeToLive.isZero() || timeToLive.isNegative()) {
       return wrap(bytes, 0, 0);
     }
-    Duration bounded = timeToLive.compareTo(LONGEST) > 0 ? LONGEST : timeToLive;
+    Duration bounded = timeToLive.compareTo(MAX_TTL) > 0 ? MAX_TTL : timeToLive;
     return wrap(bytes, 0, Math.max(1, bounded.toMillis()));
   }
 
   /** Wraps bytes that are, or were, in the store. */
-  public static StoredEntry seen(byte[] bytes) {
+  public static StoredEntry asStoredEntry(byte[] bytes) {
     return entry(0, payload(bytes, null));
   }
 

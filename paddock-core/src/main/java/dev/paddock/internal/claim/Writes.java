@@ -40,9 +40,9 @@ public interface Writes {
      * Completes when earlier commands on the same keys have finished, so that none can undo this
      * change, or after a short timeout.
      */
-    CompletableFuture<?> turn();
+    CompletableFuture<?> whenReadyToSend();
 
-    /** Runs {@link #revoke} and {@link #turn}, and then deletes the values. */
+    /** Runs {@link #revoke} and {@link #whenReadyToSend}, and then deletes the values. */
     CompletableFuture<?> remove();
 
     void succeeded();
@@ -134,13 +134,13 @@ public interface Writes {
    * Resends unconfirmed writes as evictions on a spare connection, if the usual one is stuck at
    * shutdown. It skips custom writers, and does not wait for the commands in progress.
    */
-  CompletableFuture<?> finishWith(Deleter spare);
+  CompletableFuture<?> resendUnconfirmed(Deleter spare);
 
   /** Revokes the leases of running loads in the background, and deletes no values. */
-  Pending fence(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
+  Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
 
-  default Pending fence(Change change) {
-    return fence(List.of(change.range()), change.deleter(), change.own());
+  default Pending revokeLeases(Change change) {
+    return revokeLeases(List.of(change.range()), change.deleter(), change.own());
   }
 
   /**

@@ -23,7 +23,7 @@ public interface AppKey<V> {
   record Hit<V>(@Nullable V value, byte[] bytes, @Nullable Duration timeToLive) {}
 
   /** The callers that can share a load of the key. */
-  enum Reach {
+  enum SharingScope {
     FLEET,
     /** Only callers in this process, because the read from Redis failed. */
     OUTAGE,
@@ -55,7 +55,7 @@ public interface AppKey<V> {
   Object id();
 
   /** Returns who can share the load. It is called before each claim, and may change. */
-  Reach reach();
+  SharingScope reach();
 
   byte[] engineKey();
 
@@ -76,7 +76,7 @@ public interface AppKey<V> {
   }
 
   /** Returns the stored bytes that the caller has read and rejected. It is called once. */
-  default byte @Nullable [] replaces() {
+  default byte @Nullable [] rejectedBytes() {
     return null;
   }
 
@@ -84,7 +84,7 @@ public interface AppKey<V> {
    * Stops the key's other loads if the caller's transaction has evicted it, and returns whether it
    * has. Called once, before the first claim.
    */
-  default boolean fenceIfEvicted() {
+  default boolean revokeLeasesIfEvicted() {
     return false;
   }
 

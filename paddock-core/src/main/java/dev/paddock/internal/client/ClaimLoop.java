@@ -17,7 +17,7 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.client.AppKey.Reach;
+import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.OpenLoad.Kind;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -47,10 +47,10 @@ public final class ClaimLoop<V> {
   }
 
   /** Wraps another caller's failure, which is shared during a failure backoff or an overload. */
-  public static final class PassedOn extends RuntimeException {
+  public static final class SharedFailureException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private PassedOn(Throwable failure) {
+    private SharedFailureException(Throwable failure) {
       super(null, failure, false, false);
     }
 
@@ -74,12 +74,12 @@ public final class ClaimLoop<V> {
   private int wastedWaits;
 
   /** Whether the caller has stopped waiting for other callers' loads. */
-  private boolean alone;
+  private boolean stoppedWaiting;
 
   private boolean evicted;
 
   /** Whether the claim is only for a permit. */
-  private boolean unshared;
+  private boolean permitOnly;
 
   /** Stored bytes that this caller cannot use, and that its value may replace. */
   private byte @Nullable [] unusableBytes;
@@ -102,14 +102,14 @@ public final class ClaimLoop<V> {
     this.parent = parent;
     this.hit = hit;
     this.scope = OpenLoad.scopeOf(parent);
-    this.unusableBytes = key.replaces();
+    this.unusableBytes = key.rejectedBytes();
   }
 
   /** Claims the key or a permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
-    Reach reach = key.reach();
-    unshared |= hit == null && (reach == Reach.CALLER || claims++ == MAX_CLAIMS);
-    if (unshared && config.loadLimit() == null) {
+    SharingScope reach = key.reach();
+    permitOnly |= hit == null && (reach == SharingScope.CALLER || claims++ == MAX_CLAIMS);
+    if (permitOnly && config.loadLimit() == null) {
       return null;
     }
     Claimant claimant = describe();
@@ -119,7 +119,7 @@ public final class ClaimLoop<V> {
         hit != null || config.loadLimit() == null
             ? claim
             : () -> OpenLoad.abandonRefreshOnWait(claim.get(), parent);
-    return unshared ? bounded.get() : key.claim(bounded, blocking, hit != null);
+    return permitOnly ? bounded.get() : key.claim(bounded, blocking, hit != null);
   }
 
   private Claimant describe() {
@@ -127,17 +127,17 @@ public final class ClaimLoop<V> {
     if (key.signals() != null) {
       // Drop the arguments so that failures are not shared: callers with equal keys and arguments
       // may be different tenants.
-      claimant = claimant.calling(claimant.method(), null);
+      claimant = claimant.withInvocation(claimant.method(), null);
     }
     if (claims == 1) {
-      evicted = key.fenceIfEvicted();
+      evicted = key.revokeLeasesIfEvicted();
     }
-    alone |= evicted || claimant.alone() || wastedWaits >= MAX_WASTED_WAITS;
-    return alone || unshared ? claimant.withoutWaiting() : claimant;
+    stoppedWaiting |= evicted || claimant.alone() || wastedWaits >= MAX_WASTED_WAITS;
+    return stoppedWaiting || permitOnly ? claimant.withoutWaiting() : claimant;
   }
 
-  private Claim claim(Reach reach, boolean blocking, Claimant claimant) {
-    if (unshared) {
+  private Claim claim(SharingScope reach, boolean blocking, Claimant claimant) {
+    if (permitOnly) {
       return coordinator.acquirePermit(blocking, claimant);
     }
     byte[] name = key.engineKey();
@@ -145,8 +145,8 @@ public final class ClaimLoop<V> {
       return requireNonNull(coordinator.refreshes())
           .claim(name, hit.bytes(), hit.timeToLive(), blocking, claimant);
     }
-    if (reach != Reach.FLEET) {
-      return coordinator.claimInProcess(name, blocking, reach == Reach.OUTAGE, claimant);
+    if (reach != SharingScope.FLEET) {
+      return coordinator.claimInProcess(name, blocking, reach == SharingScope.OUTAGE, claimant);
     }
     return unusableBytes == null
         ? coordinator.claim(name, blocking, key.unreadable(), claimant)
@@ -173,11 +173,11 @@ public final class ClaimLoop<V> {
     }
     if (answer instanceof Claim.Failure passed && !passed.isFor(lastClaimant)) {
       failure = passed.otherwise();
-      alone = true;
+      stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
       // Under a signal key, the exception may be another tenant's, so it stays hidden.
       throw key.signals() == null
-          ? new PassedOn(passed.thrown())
+          ? new SharedFailureException(passed.thrown())
           : new LoadFailedException(
               "a load of the key failed a moment ago", null, config.coolDown());
     }
@@ -187,7 +187,7 @@ public final class ClaimLoop<V> {
     if (failure instanceof CancellationException) {
       return onCancelled();
     }
-    if (unshared) {
+    if (permitOnly) {
       // The cache is switched off or closed, and so limits nothing.
       return load(null, blocking);
     }
@@ -199,7 +199,7 @@ public final class ClaimLoop<V> {
       }
       unusableBytes = value.bytes();
     }
-    alone |= answer instanceof Claim.Unstored;
+    stoppedWaiting |= answer instanceof Claim.Unstored;
     wastedWaits += claim.waiting().isDone() ? 1 : 0;
     return null;
   }
@@ -212,7 +212,7 @@ public final class ClaimLoop<V> {
     try {
       return key.decode(bytes);
     } catch (RuntimeException e) {
-      alone = true;
+      stoppedWaiting = true;
       return null;
     }
   }
@@ -228,22 +228,22 @@ public final class ClaimLoop<V> {
    */
   private boolean isConfiguredFailure(Throwable failure) {
     return (failure instanceof TooManyLoadsException && config.loadLimit() != null)
-        || (failure instanceof FillTimeoutException && (key.hasMaxWait() || unshared))
+        || (failure instanceof FillTimeoutException && (key.hasMaxWait() || permitOnly))
         || (failure instanceof LoadFailedException && !config.coolDown().isZero());
   }
 
   /** Handles a cancelled claim. An interrupted caller runs its method without taking the lease. */
   private @Nullable Step<V> onCancelled() {
-    if (unshared) {
+    if (permitOnly) {
       throw new PaddockInterruptedException("interrupted while waiting for a load permit", null);
     }
-    unshared = Thread.currentThread().isInterrupted();
+    permitOnly = Thread.currentThread().isInterrupted();
     return null;
   }
 
   private Step<V> onGranted(Claim claim, Grant grant, boolean blocking) {
     Step<V> step = load(grant, blocking);
-    AppKey.Signals<V> signals = unshared ? null : key.signals();
+    AppKey.Signals<V> signals = permitOnly ? null : key.signals();
     if (signals == null || !signals.mayBeStored(claim, grant) || needsOwnLoad()) {
       return step;
     }
@@ -265,9 +265,9 @@ public final class ClaimLoop<V> {
 
   private Step<V> load(@Nullable Grant grant, boolean blocking) {
     Kind kind =
-        unshared ? Kind.PERMIT : hit != null ? Kind.REFRESH : evicted ? Kind.EVICTED : Kind.MISS;
+        permitOnly ? Kind.PERMIT : hit != null ? Kind.REFRESH : evicted ? Kind.EVICTED : Kind.MISS;
     UncommittedLoad uncommitted =
-        grant == null || unshared ? null : UncommittedLoad.begin(key, grant, evicted, blocking);
+        grant == null || permitOnly ? null : UncommittedLoad.begin(key, grant, evicted, blocking);
     return new Step<>(new OpenLoad(key, parent, grant, kind, scope, uncommitted), null);
   }
 

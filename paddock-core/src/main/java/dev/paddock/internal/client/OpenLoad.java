@@ -222,7 +222,7 @@ public final class OpenLoad {
   }
 
   /** Marks the method as finished, so its leftover background work no longer counts as nested. */
-  public void returned() {
+  public void markReturned() {
     running = false;
   }
 
@@ -270,7 +270,8 @@ public final class OpenLoad {
     }
     Supplier<CompletableFuture<Fill>> fill =
         () ->
-            current.thenCompose(storable -> storable ? grant().fill(bytes, timeToLive) : refuse());
+            current.thenCompose(
+                storable -> storable ? grant().fill(bytes, timeToLive) : discardValue());
     CompletableFuture<Fill> outcome = recordFill(key.send(fill, sent -> !sends || sent.isDone()));
     if (uncommitted == null) {
       return outcome;
@@ -298,16 +299,16 @@ public final class OpenLoad {
    *
    * @param write returns whether it has written
    */
-  public void signal(BooleanSupplier write) {
+  public void writeAndNotify(BooleanSupplier write) {
     if (!abandoned) {
       boolean overtaken =
           uncommitted != null && uncommitted.isOvertaken(requireNonNull(key.signals()));
-      confirm(!overtaken && grant().isStorable() && write.getAsBoolean());
+      notifyAfterWrite(!overtaken && grant().isStorable() && write.getAsBoolean());
     }
   }
 
-  /** Works like {@link #signal}, for a write that the application has already made. */
-  public void confirm(boolean written) {
+  /** Works like {@link #writeAndNotify}, for a write that the application has already made. */
+  public void notifyAfterWrite(boolean written) {
     Fill outcome = announce().join();
     if (written && outcome == Fill.REFUSED) {
       key.removal().run();
@@ -322,7 +323,7 @@ public final class OpenLoad {
   }
 
   /** Discards a value that may be outdated, so it is neither stored nor shared with waiters. */
-  public CompletableFuture<Fill> refuse() {
+  public CompletableFuture<Fill> discardValue() {
     return recordFill(grant().skip().thenApply(skipped -> Fill.REFUSED));
   }
 

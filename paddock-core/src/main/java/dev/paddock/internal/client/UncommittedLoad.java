@@ -95,7 +95,7 @@ public final class UncommittedLoad {
    * loaded without a lease, before its commit.
    */
   public static void beforePlainPut(AppKey<?> key) {
-    if (key.fenceIfEvicted() && !key.storesAtCommit()) {
+    if (key.revokeLeasesIfEvicted() && !key.storesAtCommit()) {
       evictAtRollback(key, new AtomicBoolean(true));
     }
   }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** A key whose load the engine neither shares nor stores. Only the load limit applies. */
 public record UnsharedKey<V>(Cache<?, ?> engine, Object id) implements AppKey<V> {
   @Override
-  public Reach reach() {
-    return Reach.CALLER;
+  public SharingScope reach() {
+    return SharingScope.CALLER;
   }
 
   @Override

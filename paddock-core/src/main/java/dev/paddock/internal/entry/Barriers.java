@@ -225,7 +225,7 @@ public final class Barriers {
   }
 
   /** Returns the number of invalidations that this process has started. */
-  long raises() {
+  long invalidationCount() {
     return raises.get();
   }
 
@@ -329,7 +329,7 @@ public final class Barriers {
    * @param earliestMillis a lower bound for the start on the store's clock
    * @param nanos the start on the local clock
    */
-  public long startOf(List<String> tags, long earliestMillis, long nanos) {
+  public long adjustedLoadStart(List<String> tags, long earliestMillis, long nanos) {
     long start = earliestMillis;
     for (int i = -1; i < tags.size(); i++) {
       State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
@@ -372,7 +372,7 @@ public final class Barriers {
       String label = labels.get(i);
       StoreKey key = keys.get(i);
 
-      gateway.ask(
+      gateway.callIfAvailable(
           cacheName,
           "MGET",
           key,
@@ -409,7 +409,7 @@ public final class Barriers {
       String reason,
       AtomicReference<@Nullable StoreException> failure,
       Runnable then) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Unreadable(cacheName, key.toString(), reason));
     }
     sendRaise(
@@ -487,7 +487,7 @@ public final class Barriers {
   }
 
   /** Forces all barriers to be read again, because notifications may have been missed. */
-  void missed() {
+  void onNotificationsMissed() {
     missedNanos = env.nanoTime();
   }
 }

@@ -100,7 +100,7 @@ final class ChangeSubscription implements ChangeListener {
   @Override
   public void missed() {
     if (barriers != null) {
-      barriers.missed();
+      barriers.onNotificationsMissed();
     }
     if (near != null) {
       near.clear();

@@ -32,7 +32,7 @@ public final class EarlyRefresh {
   private final Events<CacheEvent> events;
   private final String cache;
   private final double beta;
-  private final double part;
+  private final double refreshAtFraction;
 
   private final ShortLock lock = new ShortLock();
   private int refreshes;
@@ -45,11 +45,11 @@ public final class EarlyRefresh {
     this.events = events;
     this.cache = config.name();
     this.beta = config.earlyRefresh();
-    this.part = config.earlyRefreshAt();
+    this.refreshAtFraction = config.earlyRefreshAt();
   }
 
   public boolean isOn() {
-    return beta > 0 || part < 1;
+    return beta > 0 || refreshAtFraction < 1;
   }
 
   /**
@@ -63,7 +63,7 @@ public final class EarlyRefresh {
     if (beta > 0) {
       return isDue(left, span, entry.loadMillis(), beta, random);
     }
-    return part < 1 && left <= (double) span * (1 - part);
+    return refreshAtFraction < 1 && left <= (double) span * (1 - refreshAtFraction);
   }
 
   private static long ttlMillis(StoredEntry entry) {
@@ -88,8 +88,8 @@ public final class EarlyRefresh {
   }
 
   /** Records an early refresh, and emits an event if recent ones left too much of the TTL. */
-  public void begun(String key, StoredEntry entry, long nowMillis) {
-    if (beta <= 0 || !events.on()) {
+  public void recordRefresh(String key, StoredEntry entry, long nowMillis) {
+    if (beta <= 0 || !events.hasListeners()) {
       return;
     }
     long span = ttlMillis(entry);

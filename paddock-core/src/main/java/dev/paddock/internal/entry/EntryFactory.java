@@ -57,7 +57,7 @@ public final class EntryFactory {
     Duration base =
         own != null ? own : negative ? config.negativeTimeToLive() : config.timeToLive();
     long soft = jittered(Limits.millisRoundedUp(base), config.jitter(), engine.randomUnit());
-    Duration window = staleWindow == null ? EntryPolicy.kept(config) : staleWindow;
+    Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Limits.millisRoundedUp(window);
     // Without marker versions, a timestamp must outlive the values that it invalidates.
     return new Ttl(
@@ -104,14 +104,14 @@ public final class EntryFactory {
 
   public StoredEntry create(
       StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags, Origin origin) {
-    space.written(key);
+    space.recordWrite(key);
     return new StoredEntry(
         payload.negative,
         payload.compressed,
         ttl.softMillis() == 0 ? 0 : engine.gateway().store().nowMillis(key) + ttl.softMillis(),
         barriers == null
             ? origin.startMillis
-            : barriers.startOf(tags, origin.startMillis, origin.startNanos),
+            : barriers.adjustedLoadStart(tags, origin.startMillis, origin.startNanos),
         origin.loadNanos / 1_000_000L,
         origin.epoch,
         origin.seq,
@@ -136,9 +136,13 @@ public final class EntryFactory {
       List<String> tags, long ttlMillis, boolean put, StoreCallback<MarkerSnapshot> then) {
     Barriers markers = Objects.requireNonNull(barriers);
     long usualMillis =
-        config.timeToLive().plus(EntryPolicy.kept(config)).plus(config.maxLoadTime()).toMillis();
+        config
+            .timeToLive()
+            .plus(EntryPolicy.staleRetention(config))
+            .plus(config.maxLoadTime())
+            .toMillis();
     long keepMillis = Math.max(usualMillis, ttlMillis) + MarkerSnapshot.MARGIN_MILLIS;
-    markers.commands.keep(
+    markers.commands.createOrExtend(
         Barriers.labelsOf(tags),
         keepMillis,
         put,
@@ -160,7 +164,7 @@ public final class EntryFactory {
       StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags) {
     long startMillis = engine.gateway().store().earliestMillis(key);
     long callNanos = engine.env().nanoTime();
-    long raises = barriers == null ? 0 : barriers.raises();
+    long raises = barriers == null ? 0 : barriers.invalidationCount();
     StoredEntry entry =
         create(
             key,

@@ -39,7 +39,7 @@ public final class EntryPolicy<V> {
     this.barriers = barriers;
     this.staleMillis =
         config.softLoadTimeout() == null ? Limits.millisRoundedUp(config.serveStaleFor()) : 0;
-    this.keptMillis = Limits.millisRoundedUp(kept(config));
+    this.keptMillis = Limits.millisRoundedUp(staleRetention(config));
   }
 
   public PendingInvalidations pending() {
@@ -47,7 +47,7 @@ public final class EntryPolicy<V> {
   }
 
   /** Returns how long a cache keeps values past their TTL. */
-  public static Duration kept(CacheConfiguration<?, ?> config) {
+  public static Duration staleRetention(CacheConfiguration<?, ?> config) {
     return config.serveStaleFor().compareTo(config.failSafeFor()) >= 0
         ? config.serveStaleFor()
         : config.failSafeFor();

@@ -31,7 +31,7 @@ public final class KeySpace {
   private final List<KeySpace> nested = new CopyOnWriteArrayList<>();
 
   /** The prefixes of the keys written so far, which a cache that is built later must not use. */
-  private final Set<StoreKey> used = ConcurrentHashMap.newKeySet();
+  private final Set<StoreKey> usedPrefixes = ConcurrentHashMap.newKeySet();
 
   public KeySpace(CacheConfiguration<?, ?> config) {
     this.cache = config.name();
@@ -55,11 +55,11 @@ public final class KeySpace {
     return key;
   }
 
-  void written(StoreKey key) {
+  void recordWrite(StoreKey key) {
     byte[] bytes = key.bytes();
     for (int i = prefix.length; i < Math.min(bytes.length, MAX_PREFIX); i++) {
-      if (bytes[i] == ':' && used.size() < MAX_REMEMBERED) {
-        used.add(StoreKey.of(Arrays.copyOf(bytes, i + 1)));
+      if (bytes[i] == ':' && usedPrefixes.size() < MAX_REMEMBERED) {
+        usedPrefixes.add(StoreKey.of(Arrays.copyOf(bytes, i + 1)));
       }
     }
   }
@@ -67,7 +67,7 @@ public final class KeySpace {
   /** Registers this space with the existing ones, or throws if their keys already collide. */
   public void separateFrom(List<KeySpace> others) {
     for (KeySpace other : others) {
-      if (Arrays.equals(prefix, other.prefix) || other.used.contains(StoreKey.of(prefix))) {
+      if (Arrays.equals(prefix, other.prefix) || other.usedPrefixes.contains(StoreKey.of(prefix))) {
         throw new IllegalStateException(collision("the prefix " + StoreKey.of(prefix), other));
       }
     }

@@ -158,7 +158,7 @@ public final class LocalState<K, V> implements ChangeListener {
   }
 
   /** Drops the local copies of a key after this process has stored a newer value. */
-  public void replaced(StoreKey key) {
+  public void dropLocalCopies(StoreKey key) {
     outageValues.remove(key);
     failures.remove(key);
     if (near != null) {
@@ -177,7 +177,7 @@ public final class LocalState<K, V> implements ChangeListener {
     } finally {
       lock.unlock();
     }
-    replaced(key);
+    dropLocalCopies(key);
   }
 
   @Override

@@ -74,7 +74,7 @@ final class MarkerCommands {
    *
    * @param force whether to ignore an open circuit breaker, as explicit writes do
    */
-  void keep(
+  void createOrExtend(
       Collection<String> labels,
       long ttlMillis,
       boolean force,
@@ -99,7 +99,7 @@ final class MarkerCommands {
     logs.send(
         Long.toString(from),
         done ->
-            gateway.ask(
+            gateway.callIfAvailable(
                 cache,
                 "READ_TAG_LOG",
                 barriers.keyOf(Barriers.ALL),
@@ -127,7 +127,7 @@ final class MarkerCommands {
     if (force) {
       gateway.call(cache, operation, key, command, answer);
     } else {
-      gateway.ask(cache, operation, key, command, answer, null);
+      gateway.callIfAvailable(cache, operation, key, command, answer, null);
     }
   }
 

@@ -54,13 +54,13 @@ public final class MarkerSnapshot {
           failed = !valid;
           then.accept(
               valid
-                  ? withVersions(entry, startOf(entry.tags(), entry.loadStartMillis()))
+                  ? withVersions(entry, adjustedLoadStart(entry.tags(), entry.loadStartMillis()))
                   : entry.withLoadStart(0));
         };
     long neededMillis = ttlMillis + MARGIN_MILLIS;
     List<String> labels = Barriers.labelsOf(entry.tags());
     labels.removeIf(label -> livesAtLeast(label, neededMillis));
-    barriers.commands.keep(
+    barriers.commands.createOrExtend(
         labels,
         Math.max(keepMillis, neededMillis),
         false,
@@ -117,7 +117,7 @@ public final class MarkerSnapshot {
    * Adds the marker versions to an entry that is put. It counts as newer than their timestamps,
    * unless one of them was raised after the call.
    *
-   * @param raises {@link Barriers#raises()} at the call
+   * @param raises {@link Barriers#invalidationCount()} at the call
    */
   StoredEntry sealPut(StoredEntry entry, long callNanos, long raises) {
     long start = entry.loadStartMillis();
@@ -140,7 +140,7 @@ public final class MarkerSnapshot {
    * Moves a load's start time past the timestamps that were read before it, which {@code tagSkew}
    * may have set in the future.
    */
-  private long startOf(List<String> tags, long loadStartMillis) {
+  private long adjustedLoadStart(List<String> tags, long loadStartMillis) {
     long start = loadStartMillis;
     for (String label : Barriers.labelsOf(tags)) {
       Reply reply = before.get(label);
@@ -166,7 +166,7 @@ public final class MarkerSnapshot {
 
   /** Returns whether callers that arrived during the load may share its value. */
   boolean mayShare(List<String> tags, long loadStartMillis) {
-    if (failed || !barriers.mayShare(tags, startOf(tags, loadStartMillis))) {
+    if (failed || !barriers.mayShare(tags, adjustedLoadStart(tags, loadStartMillis))) {
       return false;
     }
     for (String label : Barriers.labelsOf(tags)) {

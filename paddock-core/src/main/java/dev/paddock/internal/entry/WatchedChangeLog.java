@@ -33,7 +33,7 @@ public final class WatchedChangeLog implements ChangeLog {
     CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
 
     /** Returns whether a key may be on another server than the log. */
-    boolean mayBeApart(Invalidation target);
+    boolean mayBeOnOtherShard(Invalidation target);
 
     /** Reads from a key's server. */
     CompletionStage<?> ping(Invalidation target);
@@ -57,13 +57,13 @@ public final class WatchedChangeLog implements ChangeLog {
 
   @Override
   public CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target) {
-    return ask(() -> log.record(subject, writer), target);
+    return sendUnlessBypassed(() -> log.record(subject, writer), target);
   }
 
   @Override
   public CompletableFuture<Boolean> isUnchanged(
       List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target) {
-    return ask(() -> log.isUnchanged(subjects, sinceNanos, writer), target)
+    return sendUnlessBypassed(() -> log.isUnchanged(subjects, sinceNanos, writer), target)
         .exceptionally(outage -> false);
   }
 
@@ -72,14 +72,14 @@ public final class WatchedChangeLog implements ChangeLog {
     return !bypassed.get();
   }
 
-  private CompletableFuture<Boolean> ask(
+  private CompletableFuture<Boolean> sendUnlessBypassed(
       Supplier<CompletableFuture<Boolean>> command, @Nullable Invalidation target) {
     if (bypassed.get()) {
       return completedFuture(true);
     }
     Supplier<CompletableFuture<Boolean>> unlessRefused =
         () -> command.get().exceptionallyCompose(this::bypassIfRefused);
-    if (target == null || !store.mayBeApart(target)) {
+    if (target == null || !store.mayBeOnOtherShard(target)) {
       return unlessRefused.get();
     }
     Watch watch = new Watch(unlessRefused, target);
@@ -127,10 +127,11 @@ public final class WatchedChangeLog implements ChangeLog {
                   overdue.complete(true);
                 }
               });
-      unused = overdue.whenComplete((due, never) -> compare(reply, replies, shardAnswered));
+      unused = overdue.whenComplete((due, never) -> onReplyOverdue(reply, replies, shardAnswered));
     }
 
-    private void compare(CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
+    private void onReplyOverdue(
+        CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
       if (log.replies() != replies && !reply.isDone()) {
         // The log is responding, and this request is only queued behind others.
         await(reply, false);

@@ -297,7 +297,7 @@ final class HeldLease implements Lease {
       lose(null);
       return ExtensionOutcome.LOST;
     }
-    if (engine.events().on()) {
+    if (engine.events().hasListeners()) {
       engine.events().emit(new LeaseEvent.Extended(name, token));
     }
     return ExtensionOutcome.EXTENDED;
@@ -333,7 +333,7 @@ final class HeldLease implements Lease {
     if (cancel != null) {
       cancel.run();
     }
-    if (engine.events().on()) {
+    if (engine.events().hasListeners()) {
       engine.events().emit(new LeaseEvent.Lost(name, token, why));
     }
     toNotify.forEach(engine::execute);
@@ -358,13 +358,13 @@ final class HeldLease implements Lease {
   public boolean isValid() {
     lock.lock();
     try {
-      return state != State.ENDED && !isTaken() && !isExpired();
+      return state != State.ENDED && !isTakenOrClosed() && !isExpired();
     } finally {
       lock.unlock();
     }
   }
 
-  private boolean isTaken() {
+  private boolean isTakenOrClosed() {
     return lossReason == LeaseEvent.LossReason.TAKEN || lossReason == LeaseEvent.LossReason.CLOSED;
   }
 
@@ -372,7 +372,7 @@ final class HeldLease implements Lease {
   public Duration remaining() {
     lock.lock();
     try {
-      if (state == State.ENDED || isTaken() || isExpired()) {
+      if (state == State.ENDED || isTakenOrClosed() || isExpired()) {
         return Duration.ZERO;
       }
       return Duration.ofNanos(leftNanos());
@@ -540,7 +540,7 @@ final class HeldLease implements Lease {
         return releaseResult;
       }
       releaseResult = result;
-      taken = isTaken();
+      taken = isTakenOrClosed();
       over = isExpired();
       leftNanos = leftNanos();
       state = State.ENDED;
@@ -596,7 +596,7 @@ final class HeldLease implements Lease {
 
   private void end(CompletableFuture<LeaseOutcome> result, LeaseOutcome outcome, long leftNanos) {
     engine.forget(this);
-    if (engine.events().on()) {
+    if (engine.events().hasListeners()) {
       engine
           .events()
           .emit(
@@ -617,7 +617,7 @@ final class HeldLease implements Lease {
       if (releaseResult != null) {
         return Optional.ofNullable(releaseResult.getNow(null));
       }
-      if (isTaken()) {
+      if (isTakenOrClosed()) {
         return Optional.of(LeaseOutcome.LOST);
       }
       return isExpired() ? Optional.of(LeaseOutcome.EXPIRED) : Optional.empty();

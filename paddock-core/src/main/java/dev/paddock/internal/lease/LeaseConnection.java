@@ -9,7 +9,7 @@ import dev.paddock.LeaseListener;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Opening;
+import dev.paddock.internal.RetryingStoreOpener;
 import dev.paddock.internal.Wording;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
@@ -25,7 +25,7 @@ import java.util.function.Function;
  */
 public final class LeaseConnection {
   private final Environment env;
-  private final Opening<LeaseEngine> opening;
+  private final RetryingStoreOpener<LeaseEngine> opening;
 
   /** Opens the store. With {@code startWithoutStore}, a failure is retried in the background. */
   public LeaseConnection(
@@ -36,9 +36,9 @@ public final class LeaseConnection {
       LeaseIdentity identity,
       boolean startWithoutStore) {
     this.env = env;
-    Wording wording = Wording.ofBuild();
+    Wording wording = Wording.current();
     opening =
-        new Opening<>(
+        new RetryingStoreOpener<>(
             env,
             () -> {
               LeaseStore store = wording.open(() -> factory.open(env, options));
@@ -48,7 +48,7 @@ public final class LeaseConnection {
     if (startWithoutStore) {
       opening.openOrRetry("No lease is granted until then.");
     } else {
-      opening.now();
+      opening.openNow();
     }
   }
 
@@ -86,7 +86,7 @@ public final class LeaseConnection {
 
   /** Closes the engine and the environment, and stops any attempt to connect. */
   public void close() {
-    LeaseEngine engine = opening.end();
+    LeaseEngine engine = opening.stopRetrying();
     if (engine == null) {
       env.close();
     } else {

@@ -112,7 +112,7 @@ public final class LeaseEngine {
     this.deadlines = new Deadlines(env, timeout.toNanos());
     this.gateway =
         new LeaseGateway(
-            store, deadlines, events, Wording.ofBuild(), Limits.millisRoundedUp(timeout));
+            store, deadlines, events, Wording.current(), Limits.millisRoundedUp(timeout));
   }
 
   Environment env() {
@@ -317,14 +317,14 @@ public final class LeaseEngine {
               name,
               (n, present) -> {
                 LeaseQueue one = present == null ? new LeaseQueue(this, n) : present;
-                one.users++;
+                one.referenceCount++;
                 return one;
               });
       pending.queue = queue;
       pending.waiter = waiter;
       queue.add(waiter);
     }
-    if (events.on()) {
+    if (events.hasListeners()) {
       CompletionStage<Optional<Lease>> answered = pending.result;
       answered.whenComplete(
           (lease, error) -> {
@@ -403,14 +403,15 @@ public final class LeaseEngine {
     queues.computeIfPresent(
         queue.name(),
         (n, present) -> {
-          present.users++;
+          present.referenceCount++;
           return present;
         });
   }
 
   void leave(LeaseQueue queue) {
     queues.computeIfPresent(
-        queue.name(), (n, present) -> present == queue && --present.users == 0 ? null : present);
+        queue.name(),
+        (n, present) -> present == queue && --present.referenceCount == 0 ? null : present);
   }
 
   /** Requests the lease, and retries after a split vote. The callback runs exactly once. */
@@ -670,7 +671,7 @@ public final class LeaseEngine {
   }
 
   private void emitCleanedUp(String name, String owner, @Nullable Boolean released) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new LeaseEvent.CleanedUp(name, owner, released));
     }
   }

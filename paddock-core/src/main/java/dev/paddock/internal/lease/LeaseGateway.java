@@ -121,7 +121,7 @@ final class LeaseGateway {
   }
 
   <T> void fail(String operation, String name, StoreCallback<T> callback, StoreException error) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new LeaseEvent.StoreFailed(name, operation, error));
     }
     callback.accept(null, error);

@@ -63,7 +63,7 @@ final class LeaseQueue {
   private @Nullable StoreException lastError;
 
   /** The reference count. It changes only inside atomic updates of the engine's queue map. */
-  int users;
+  int referenceCount;
 
   LeaseQueue(LeaseEngine engine, String name) {
     this.engine = engine;

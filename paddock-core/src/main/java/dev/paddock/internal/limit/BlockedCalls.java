@@ -30,26 +30,26 @@ final class BlockedCalls {
   /** Token that tells processes without a reservation that the reserved permit is in use. */
   static final String RESERVED = "R";
 
-  static final long BLOCKED_NANOS = 1_000_000_000L;
-  static final long FOREGROUND_NANOS = 250_000_000L;
+  static final long DEADLOCK_SUSPICION_NANOS = 1_000_000_000L;
+  static final long FOREGROUND_REPORT_DELAY_NANOS = 250_000_000L;
   private static final int MAX_TOKENS = 32;
 
   static final class Wait {
     /** The digest of the awaited key; null if its cache does not use this limit. */
-    final @Nullable String key;
+    final @Nullable String keyDigest;
 
-    final List<Permit> lenders;
+    final List<Permit> heldPermits;
     final long startNanos;
 
-    Wait(@Nullable StoreKey key, List<Permit> lenders, long startNanos) {
-      this.key = key == null ? null : digest(key);
-      this.lenders = lenders;
+    Wait(@Nullable StoreKey keyDigest, List<Permit> heldPermits, long startNanos) {
+      this.keyDigest = keyDigest == null ? null : digest(keyDigest);
+      this.heldPermits = heldPermits;
       this.startNanos = startNanos;
     }
   }
 
-  private final Set<Wait> plain = new LinkedHashSet<>();
-  private final Set<Wait> nested = new LinkedHashSet<>();
+  private final Set<Wait> waitsWithoutPermit = new LinkedHashSet<>();
+  private final Set<Wait> waitsWithPermit = new LinkedHashSet<>();
 
   static String digest(StoreKey key) {
     CRC32C crc = new CRC32C();
@@ -58,34 +58,36 @@ final class BlockedCalls {
   }
 
   void add(Wait wait) {
-    (wait.lenders.isEmpty() ? plain : nested).add(wait);
+    (wait.heldPermits.isEmpty() ? waitsWithoutPermit : waitsWithPermit).add(wait);
   }
 
   void remove(Wait wait) {
-    (wait.lenders.isEmpty() ? plain : nested).remove(wait);
+    (wait.heldPermits.isEmpty() ? waitsWithoutPermit : waitsWithPermit).remove(wait);
   }
 
   boolean isEmpty() {
-    return plain.isEmpty() && nested.isEmpty();
+    return waitsWithoutPermit.isEmpty() && waitsWithPermit.isEmpty();
   }
 
   /** Encodes the oldest waits for the next report, starting with those of nested calls. */
   List<String> tokens(long now) {
     Set<String> tokens = new LinkedHashSet<>();
-    for (Wait wait : nested) {
-      if (wait.key != null && tokens.size() < MAX_TOKENS && Permit.lendable(wait.lenders) != null) {
-        tokens.add(NESTED + wait.key);
-      } else if (wait.key == null
-          && now - wait.startNanos >= BLOCKED_NANOS
-          && !wait.lenders.get(0).released) {
+    for (Wait wait : waitsWithPermit) {
+      if (wait.keyDigest != null
+          && tokens.size() < MAX_TOKENS
+          && Permit.findBorrowable(wait.heldPermits) != null) {
+        tokens.add(NESTED + wait.keyDigest);
+      } else if (wait.keyDigest == null
+          && now - wait.startNanos >= DEADLOCK_SUSPICION_NANOS
+          && !wait.heldPermits.get(0).released) {
         tokens.add(BLOCKED);
       }
     }
-    for (Wait wait : plain) {
-      if (tokens.size() >= MAX_TOKENS || now - wait.startNanos < FOREGROUND_NANOS) {
+    for (Wait wait : waitsWithoutPermit) {
+      if (tokens.size() >= MAX_TOKENS || now - wait.startNanos < FOREGROUND_REPORT_DELAY_NANOS) {
         break;
       }
-      tokens.add(FOREGROUND + wait.key);
+      tokens.add(FOREGROUND + wait.keyDigest);
     }
     return List.copyOf(tokens);
   }

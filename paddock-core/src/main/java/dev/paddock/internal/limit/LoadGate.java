@@ -28,7 +28,7 @@ public final class LoadGate {
   private final ShortLock lock = new ShortLock();
   private final ArrayDeque<Ticket> queue = new ArrayDeque<>();
   private int running;
-  private int runningUnconnected;
+  private int runningWithoutConnection;
   private boolean hasReserve;
 
   public LoadGate(int maxRunning, int maxQueued) {
@@ -41,7 +41,7 @@ public final class LoadGate {
     private final int cacheMaxRunning;
     private final int cacheMaxQueued;
     private int cacheRunning;
-    private int cacheUnconnected;
+    private int cacheRunningWithoutConnection;
     private int cacheQueued;
     private boolean cacheHasReserve;
 
@@ -73,11 +73,11 @@ public final class LoadGate {
 
     private boolean canAdmit(Ticket ticket) {
       boolean onlyReserve =
-          (hasReserve && runningUnconnected >= maxRunning - 1)
-              || (cacheHasReserve && cacheUnconnected >= cacheMaxRunning - 1);
+          (hasReserve && runningWithoutConnection >= maxRunning - 1)
+              || (cacheHasReserve && cacheRunningWithoutConnection >= cacheMaxRunning - 1);
       return running < maxRunning
           && cacheRunning < cacheMaxRunning
-          && (ticket.connected || !onlyReserve);
+          && (ticket.hasDbConnection || !onlyReserve);
     }
 
     /** Requests a permit for a load that has no database connection. */
@@ -94,7 +94,7 @@ public final class LoadGate {
      */
     public @Nullable Ticket enter(boolean connected, Runnable onAdmitted) {
       Ticket ticket = new Ticket(this, onAdmitted);
-      ticket.connected = connected;
+      ticket.hasDbConnection = connected;
       if (!isLimited()) {
         ticket.state = State.UNCOUNTED;
         return ticket;
@@ -136,7 +136,7 @@ public final class LoadGate {
     private final Partition partition;
     private final Runnable onAdmitted;
     private volatile State state = State.RELEASED;
-    private boolean connected;
+    private boolean hasDbConnection;
 
     private Ticket(Partition partition, Runnable onAdmitted) {
       this.partition = partition;
@@ -145,25 +145,25 @@ public final class LoadGate {
 
     private void admit() {
       state = State.ADMITTED;
-      count(1);
+      adjustRunning(1);
     }
 
-    private void count(int change) {
+    private void adjustRunning(int change) {
       running += change;
       partition.cacheRunning += change;
-      if (!connected) {
-        runningUnconnected += change;
-        partition.cacheUnconnected += change;
+      if (!hasDbConnection) {
+        runningWithoutConnection += change;
+        partition.cacheRunningWithoutConnection += change;
       }
     }
 
     /** Lets a queued load use the reserved permit, because it now has a connection. */
-    public void connect() {
+    public void markHasDbConnection() {
       List<Ticket> next = List.of();
       lock.lock();
       try {
         if (state == State.QUEUED) {
-          connected = true;
+          hasDbConnection = true;
           next = admitNext();
         }
       } finally {
@@ -186,7 +186,7 @@ public final class LoadGate {
       lock.lock();
       try {
         if (state == State.ADMITTED) {
-          count(-1);
+          adjustRunning(-1);
           next = admitNext();
         } else if (state == State.QUEUED) {
           partition.cacheQueued--;

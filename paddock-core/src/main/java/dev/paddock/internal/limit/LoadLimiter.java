@@ -7,7 +7,7 @@ package dev.paddock.internal.limit;
 import dev.paddock.LoadLimit;
 import dev.paddock.LoadLimitState;
 import dev.paddock.internal.Serial;
-import dev.paddock.internal.limit.Permit.Claim;
+import dev.paddock.internal.limit.Permit.KeyDemand;
 import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
@@ -50,14 +50,14 @@ public final class LoadLimiter {
   private static final int MAX_OVERTAKES = 3;
 
   /** The recent timeouts of all caches that share this limit. */
-  public final WastedTime wasted;
+  public final TimeoutBalance timeoutBalance;
 
   final LoadLimit limit;
   private final String cache;
   final EngineContext engine;
   private final Serial serial = new Serial(LoadLimiter::logBug);
   private final PermitLease lease;
-  private @Nullable PermitLease reserve;
+  private @Nullable PermitLease reservedLease;
   private final BlockedCalls blocked = new BlockedCalls();
 
   /** All waiting requests. The next five sets index them. */
@@ -65,9 +65,9 @@ public final class LoadLimiter {
 
   private final Set<Permit> foreground = new LinkedHashSet<>();
   private final Set<Permit> refreshes = new LinkedHashSet<>();
-  private final Set<Permit> parkedForeground = new LinkedHashSet<>();
+  private final Set<Permit> foregroundAtBulkhead = new LinkedHashSet<>();
   private final Set<Permit> borrowers = new LinkedHashSet<>();
-  private final Set<Permit> connected = new LinkedHashSet<>();
+  private final Set<Permit> queuedWithConnection = new LinkedHashSet<>();
 
   /** New requests, which move to {@link #reported} when the next report is sent to the store. */
   private final Set<Permit> unreported = new LinkedHashSet<>();
@@ -94,10 +94,11 @@ public final class LoadLimiter {
 
   LoadLimiter(EngineContext engine, String cache, LoadLimit limit) {
     this.engine = engine;
-    this.wasted = new WastedTime(engine.env());
+    this.timeoutBalance = new TimeoutBalance(engine.env());
     this.limit = limit;
     this.cache = cache;
-    this.lease = new PermitLease(engine, cache, limit, false, this::execute, this::onAnswer);
+    this.lease =
+        new PermitLease(engine, cache, limit, false, this::execute, this::onPeerWaitTokens);
     this.state = lease.state(0, 0, 0);
     this.lastGrantNanos = engine.env().nanoTime();
   }
@@ -127,10 +128,10 @@ public final class LoadLimiter {
     execute(
         () -> {
           lease.leave(permanently, done);
-          if (reserve == null) {
+          if (reservedLease == null) {
             reserveDone.complete(true);
           } else {
-            reserve.leave(permanently, reserveDone);
+            reservedLease.leave(permanently, reserveDone);
           }
         });
     return done.thenCombine(reserveDone, Boolean::logicalAnd);
@@ -140,16 +141,18 @@ public final class LoadLimiter {
   public void reserve() {
     execute(
         () -> {
-          if (reserve == null && limit.permits() > 1) {
+          if (reservedLease == null && limit.permits() > 1) {
             lease.excludeReservedPermit();
-            reserve =
+            reservedLease =
                 new PermitLease(
                     engine,
                     cache,
                     limit,
                     true,
                     this::execute,
-                    waits -> connected.forEach(permit -> permit.reserveAsked = true));
+                    waits ->
+                        queuedWithConnection.forEach(
+                            permit -> permit.reserveRequestAnswered = true));
           }
         });
   }
@@ -165,12 +168,12 @@ public final class LoadLimiter {
           if (permit.released) {
             return;
           }
-          permit.parked = parked;
+          permit.awaitsBulkhead = parked;
           queued.add(permit);
           if (!parked) {
             unreported.add(permit);
           }
-          for (Claim claim : permit.claims) {
+          for (KeyDemand claim : permit.demands) {
             claim.permit = permit;
             inherit(permit, claim);
           }
@@ -180,11 +183,11 @@ public final class LoadLimiter {
         });
   }
 
-  public void unpark(Permit permit) {
+  public void onBulkheadAdmitted(Permit permit) {
     execute(
         () -> {
-          if (queued.contains(permit) && permit.parked) {
-            permit.parked = false;
+          if (queued.contains(permit) && permit.awaitsBulkhead) {
+            permit.awaitsBulkhead = false;
             unreported.add(permit);
             index(permit);
           }
@@ -196,43 +199,43 @@ public final class LoadLimiter {
    *
    * @param withConnection whether the load can run on a connection that the call holds
    */
-  public void join(Claim claim, Waiter call, boolean withConnection) {
+  public void join(KeyDemand claim, Waiter call, boolean withConnection) {
     boolean urgent = call.needsValue();
     execute(
         () -> {
           claim.foreground |= urgent;
           claim.nested |= call.isNested();
-          claim.connected |= withConnection;
-          claim.lenders.addAll(lenders(call));
+          claim.hasDbConnection |= withConnection;
+          claim.borrowablePermits.addAll(permitsHeldBy(call));
           if (claim.permit != null && queued.contains(claim.permit)) {
             inherit(claim.permit, claim);
           }
         });
   }
 
-  private List<Permit> lenders(Waiter call) {
+  private List<Permit> permitsHeldBy(Waiter call) {
     List<Permit> lenders = new ArrayList<>(call.permits());
     lenders.removeIf(permit -> permit.limiter != this || permit.released);
     return lenders;
   }
 
-  private void inherit(Permit permit, Claim claim) {
+  private void inherit(Permit permit, KeyDemand claim) {
     permit.foreground |= claim.foreground;
     permit.nested |= claim.nested;
-    permit.connected |= claim.connected;
-    permit.lenders.addAll(claim.lenders);
+    permit.hasDbConnection |= claim.hasDbConnection;
+    permit.borrowablePermits.addAll(claim.borrowablePermits);
     index(permit);
   }
 
   private void index(Permit permit) {
-    include(foreground, permit, permit.foreground && !permit.parked);
-    include(refreshes, permit, !permit.foreground && !permit.parked);
-    include(parkedForeground, permit, permit.foreground && permit.parked);
-    include(borrowers, permit, !permit.lenders.isEmpty());
-    include(connected, permit, permit.connected && !permit.parked);
+    setMembership(foreground, permit, permit.foreground && !permit.awaitsBulkhead);
+    setMembership(refreshes, permit, !permit.foreground && !permit.awaitsBulkhead);
+    setMembership(foregroundAtBulkhead, permit, permit.foreground && permit.awaitsBulkhead);
+    setMembership(borrowers, permit, !permit.borrowablePermits.isEmpty());
+    setMembership(queuedWithConnection, permit, permit.hasDbConnection && !permit.awaitsBulkhead);
   }
 
-  private void include(Set<Permit> set, Permit permit, boolean belongs) {
+  private void setMembership(Set<Permit> set, Permit permit, boolean belongs) {
     if (belongs && queued.contains(permit)) {
       set.add(permit);
     } else {
@@ -245,7 +248,7 @@ public final class LoadLimiter {
       index(permit);
       unreported.remove(permit);
       reported.remove(permit);
-      permit.lenders.clear();
+      permit.borrowablePermits.clear();
       if (permit.queueLength != null) {
         permit.queueLength.decrementAndGet();
       }
@@ -256,15 +259,15 @@ public final class LoadLimiter {
     execute(
         () -> {
           dequeue(permit);
-          if (permit.users != null) {
-            permit.users.remove(permit);
+          if (permit.sharingLoads != null) {
+            permit.sharingLoads.remove(permit);
             if (permit.reserved) {
-              runningReserved -= permit.users.isEmpty() ? 1 : 0;
+              runningReserved -= permit.sharingLoads.isEmpty() ? 1 : 0;
             } else {
               runningForeground -= permit.foreground ? 1 : 0;
-              running -= permit.users.isEmpty() ? 1 : 0;
+              running -= permit.sharingLoads.isEmpty() ? 1 : 0;
             }
-            permit.users = null;
+            permit.sharingLoads = null;
           }
         });
   }
@@ -274,15 +277,16 @@ public final class LoadLimiter {
    *
    * @param key the key that another process holds; null for a wait outside this limit
    */
-  public Runnable block(Waiter call, @Nullable StoreKey key) {
-    BlockedCalls.Wait wait = new BlockedCalls.Wait(key, lenders(call), engine.env().nanoTime());
-    if (wait.lenders.isEmpty() && (key == null || !call.needsValue())) {
+  public Runnable registerWait(Waiter call, @Nullable StoreKey key) {
+    BlockedCalls.Wait wait =
+        new BlockedCalls.Wait(key, permitsHeldBy(call), engine.env().nanoTime());
+    if (wait.heldPermits.isEmpty() && (key == null || !call.needsValue())) {
       return () -> {};
     }
     execute(
         () -> {
           blocked.add(wait);
-          if (key != null && Permit.lendable(wait.lenders) != null) {
+          if (key != null && Permit.findBorrowable(wait.heldPermits) != null) {
             lease.reportSoon();
           }
         });
@@ -293,61 +297,62 @@ public final class LoadLimiter {
     serial.execute(
         () -> {
           change.run();
-          grant();
+          grantAvailable();
           report();
           state = lease.state(running, runningReserved, queued.size());
         });
   }
 
-  private void grant() {
+  private void grantAvailable() {
     if (engine.isClosed()) {
       return;
     }
     for (Permit permit : List.copyOf(borrowers)) {
-      Deque<Permit> users = Permit.lendable(permit.lenders);
+      Deque<Permit> users = Permit.findBorrowable(permit.borrowablePermits);
       if (users != null) {
         permit.reserved = users.getLast().reserved;
         users.add(permit);
-        run(permit, users);
+        grantTo(permit, users);
       }
     }
 
-    if (reserve != null
-        && !connected.isEmpty()
-        && runningReserved < reserve.allowed()
-        && lease.leavesRoomFor(reserve)) {
-      Permit permit = connected.iterator().next();
+    if (reservedLease != null
+        && !queuedWithConnection.isEmpty()
+        && runningReserved < reservedLease.allowed()
+        && lease.leavesRoomFor(reservedLease)) {
+      Permit permit = queuedWithConnection.iterator().next();
       permit.reserved = true;
       runningReserved++;
-      run(permit, new ArrayDeque<>(List.of(permit)));
+      grantTo(permit, new ArrayDeque<>(List.of(permit)));
     }
     while (running < lease.allowed()) {
       Set<Permit> next =
-          foreground.isEmpty() && (lease.allowsRefresh() || !parkedForeground.isEmpty())
+          foreground.isEmpty() && (lease.allowsRefresh() || !foregroundAtBulkhead.isEmpty())
               ? refreshes
               : foreground;
       if (next.isEmpty()) {
         return;
       }
       lastGrantNanos = engine.env().nanoTime();
-      run(firstOrConnected(next.iterator().next()));
+      grantTo(firstOrConnected(next.iterator().next()));
     }
   }
 
   private Permit firstOrConnected(Permit first) {
-    boolean overtaken = !first.connected && !connected.isEmpty() && overtakes < MAX_OVERTAKES;
+    boolean overtaken =
+        !first.hasDbConnection && !queuedWithConnection.isEmpty() && overtakes < MAX_OVERTAKES;
     overtakes = overtaken ? overtakes + 1 : 0;
-    return overtaken ? connected.iterator().next() : first;
+    return overtaken ? queuedWithConnection.iterator().next() : first;
   }
 
-  private void run(Permit permit) {
+  private void grantTo(Permit permit) {
     running++;
-    run(permit, new ArrayDeque<>(List.of(permit)));
+    grantTo(permit, new ArrayDeque<>(List.of(permit)));
   }
 
-  private void run(Permit permit, Deque<Permit> users) {
+  private void grantTo(Permit permit, Deque<Permit> users) {
     dequeue(permit);
-    permit.users = users;
+    permit.sharingLoads = users;
     runningForeground += permit.foreground && !permit.reserved ? 1 : 0;
     state = lease.state(running, runningReserved, queued.size());
     permit.listener.accept(Outcome.GRANTED);
@@ -358,7 +363,7 @@ public final class LoadLimiter {
     // If callers are queued at maxConcurrentLoads, refreshes may be holding them up, so all loads
     // count as urgent.
     int urgent =
-        !parkedForeground.isEmpty()
+        !foregroundAtBulkhead.isEmpty()
             ? wanted
             : foreground.isEmpty()
                 ? Math.min(running, runningForeground)
@@ -366,11 +371,12 @@ public final class LoadLimiter {
     if (lease.needsReport(running, urgent, wanted)) {
       reported.addAll(unreported);
       unreported.clear();
-      lease.report(running, urgent, wanted, waits());
+      lease.report(running, urgent, wanted, waitTokens());
     }
-    int wantedReserved = runningReserved + connected.size();
-    if (reserve != null && reserve.needsReport(runningReserved, wantedReserved, wantedReserved)) {
-      reserve.report(runningReserved, wantedReserved, wantedReserved, List.of());
+    int wantedReserved = runningReserved + queuedWithConnection.size();
+    if (reservedLease != null
+        && reservedLease.needsReport(runningReserved, wantedReserved, wantedReserved)) {
+      reservedLease.report(runningReserved, wantedReserved, wantedReserved, List.of());
     }
     if (!lease.isAwaitingReply()) {
       queueOrRefuse(reported);
@@ -378,11 +384,11 @@ public final class LoadLimiter {
     }
     if (!watchingWaits && !blocked.isEmpty()) {
       watchingWaits = true;
-      engine.schedule(() -> execute(this::checkWaits), BlockedCalls.FOREGROUND_NANOS);
+      engine.schedule(() -> execute(this::checkWaits), BlockedCalls.FOREGROUND_REPORT_DELAY_NANOS);
     }
   }
 
-  private List<String> waits() {
+  private List<String> waitTokens() {
     List<String> tokens = new ArrayList<>(blocked.tokens(engine.env().nanoTime()));
     if (runningReserved > 0) {
       tokens.add(BlockedCalls.RESERVED);
@@ -392,7 +398,7 @@ public final class LoadLimiter {
 
   private void checkWaits() {
     watchingWaits = false;
-    List<String> tokens = waits();
+    List<String> tokens = waitTokens();
     if (!tokens.equals(lease.reportedWaits())) {
       lease.reportSoon();
     }
@@ -407,17 +413,17 @@ public final class LoadLimiter {
    */
   private void queueOrRefuse(Set<Permit> permits) {
     for (Permit permit : List.copyOf(permits)) {
-      if (permit.connected
-          && !permit.reserveAsked
-          && reserve != null
-          && reserve.isAwaitingReply()) {
+      if (permit.hasDbConnection
+          && !permit.reserveRequestAnswered
+          && reservedLease != null
+          && reservedLease.isAwaitingReply()) {
         continue;
       }
       permits.remove(permit);
       AtomicInteger length =
           (permit.foreground ? foregroundLengths : refreshLengths)
               .computeIfAbsent(permit.cache, cache -> new AtomicInteger());
-      if (length.get() >= permit.maxQueued && permit.lenders.isEmpty()) {
+      if (length.get() >= permit.maxQueued && permit.borrowablePermits.isEmpty()) {
         dequeue(permit);
         permit.listener.accept(Outcome.REFUSED);
       } else {
@@ -433,12 +439,12 @@ public final class LoadLimiter {
     }
   }
 
-  private void onAnswer(List<String> waits) {
-    grant();
+  private void onPeerWaitTokens(List<String> waits) {
+    grantAvailable();
     remoteWaits = new HashSet<>(waits);
     if (!remoteWaits.isEmpty() && !engine.isClosed()) {
       for (Permit permit : List.copyOf(queued)) {
-        for (Claim claim : permit.claims) {
+        for (KeyDemand claim : permit.demands) {
           if (remoteWaits.contains(BlockedCalls.NESTED + claim.key)) {
             claim.yieldLease.run();
           }
@@ -449,7 +455,7 @@ public final class LoadLimiter {
         }
       }
     }
-    grant();
+    grantAvailable();
     if (remoteWaits.contains(BlockedCalls.BLOCKED)) {
       breakCycle();
     }
@@ -458,12 +464,12 @@ public final class LoadLimiter {
 
   private boolean isAwaited(Permit permit, String how) {
     return !remoteWaits.isEmpty()
-        && permit.claims.stream().anyMatch(claim -> remoteWaits.contains(how + claim.key));
+        && permit.demands.stream().anyMatch(claim -> remoteWaits.contains(how + claim.key));
   }
 
   /** Runs one nested load beyond the limit if the queue is stuck, to break a deadlock. */
   private void breakCycle() {
-    long before = engine.env().nanoTime() - BlockedCalls.BLOCKED_NANOS;
+    long before = engine.env().nanoTime() - BlockedCalls.DEADLOCK_SUSPICION_NANOS;
     if (lastGrantNanos - before > 0 || (cycleBreaker != null && !cycleBreaker.released)) {
       return;
     }
@@ -473,7 +479,7 @@ public final class LoadLimiter {
             .findFirst()
             .orElse(null);
     if (cycleBreaker != null) {
-      run(cycleBreaker);
+      grantTo(cycleBreaker);
     }
   }
 }

@@ -31,53 +31,53 @@ public final class Permit {
   }
 
   /** One key of the load, with the priority and the permits of the calls that wait for it. */
-  public static final class Claim {
+  public static final class KeyDemand {
     final String key;
-    final Set<Permit> lenders = new LinkedHashSet<>();
+    final Set<Permit> borrowablePermits = new LinkedHashSet<>();
     boolean foreground;
     boolean nested;
-    boolean connected;
+    boolean hasDbConnection;
     @Nullable Permit permit;
 
     /** Runs when a loader in another process waits for the key while it is queued here. */
     final Runnable yieldLease;
 
-    public Claim(StoreKey key, Runnable yieldLease) {
+    public KeyDemand(StoreKey key, Runnable yieldLease) {
       this.yieldLease = yieldLease;
       this.key = BlockedCalls.digest(key);
     }
   }
 
   public final LoadLimiter limiter;
-  final List<Claim> claims;
+  final List<KeyDemand> demands;
   final Consumer<Outcome> listener;
   final String cache;
   final int maxQueued;
   final long startNanos;
 
   /** The permits of the loaders that wait for this load. */
-  final Set<Permit> lenders = new LinkedHashSet<>();
+  final Set<Permit> borrowablePermits = new LinkedHashSet<>();
 
   boolean foreground;
   boolean nested;
 
   /** Whether the load will run on a database connection that a waiting caller already holds. */
-  boolean connected;
+  boolean hasDbConnection;
 
   /** Whether the store has answered a request for the reserved permit since this load queued. */
-  boolean reserveAsked;
+  boolean reserveRequestAnswered;
 
   /** Whether this is the permit reserved for loads with a database connection. */
   boolean reserved;
 
   /** Whether the load is still waiting for its {@code maxConcurrentLoads} permit. */
-  boolean parked;
+  boolean awaitsBulkhead;
 
   /** The queue length to decrement when this request leaves the queue; null if not counted. */
   @Nullable AtomicInteger queueLength;
 
   /** The nested loads that share this permit, outermost first; null unless it is granted. */
-  @Nullable Deque<Permit> users;
+  @Nullable Deque<Permit> sharingLoads;
 
   volatile boolean released;
   private volatile Environment.@Nullable Timer expiry;
@@ -85,20 +85,20 @@ public final class Permit {
   public Permit(
       LoadLimiter limiter,
       CacheConfiguration<?, ?> config,
-      List<Claim> claims,
+      List<KeyDemand> demands,
       Consumer<Outcome> listener) {
     this.limiter = limiter;
     this.cache = config.name();
     this.maxQueued = config.maxQueuedLoads();
     this.startNanos = limiter.engine.env().nanoTime();
-    this.claims = claims;
+    this.demands = demands;
     this.listener = listener;
   }
 
-  /** Returns the {@link #users} of the first permit that is not lent out, or null. */
-  static @Nullable Deque<Permit> lendable(Collection<Permit> lenders) {
+  /** Returns the {@link #sharingLoads} of the first permit that is not lent out, or null. */
+  static @Nullable Deque<Permit> findBorrowable(Collection<Permit> lenders) {
     for (Permit lender : lenders) {
-      Deque<Permit> users = lender.users;
+      Deque<Permit> users = lender.sharingLoads;
       if (users != null && users.peekLast() == lender) {
 
         return users;

@@ -44,7 +44,7 @@ final class PermitLease {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** How long to wait for a reply before a suspected outage is treated as real. */
-  private static final long SUSPICION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long OUTAGE_PROBE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final String UNREACHABLE = "cannot be coordinated through the store";
 
@@ -56,26 +56,26 @@ final class PermitLease {
   private final StoreKey key;
   private final String id;
   private final Executor serial;
-  private final Consumer<List<String>> onAnswer;
+  private final Consumer<List<String>> onPeerWaitTokens;
   private final List<CompletableFuture<Boolean>> pendingLeaves = new ArrayList<>();
 
   private int size;
   private int reserved;
-  private PermitRequest sent;
-  private PermitReply reply;
+  private PermitRequest lastRequest;
+  private PermitReply lastReply;
   private long answeredNanos;
   private int allowed;
-  private int held;
+  private int heldPermits;
   private boolean reportDue;
-  private boolean inProgress;
-  private boolean fallback;
+  private boolean reportInProgress;
+  private boolean usingLocalShare;
   private boolean unsupported;
   private boolean leaving;
-  private boolean failed;
+  private boolean lastReportFailed;
   private boolean outageSuspected;
   private long replies;
 
-  private boolean member;
+  private boolean isRegistered;
   private long joinedNanos;
   private int processes;
 
@@ -95,7 +95,7 @@ final class PermitLease {
       LoadLimit limit,
       boolean isReserve,
       Executor serial,
-      Consumer<List<String>> onAnswer) {
+      Consumer<List<String>> onPeerWaitTokens) {
     this.engine = engine;
     this.events = new CacheEvents(engine, cache);
     this.cache = cache;
@@ -107,9 +107,9 @@ final class PermitLease {
     this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
-    this.onAnswer = onAnswer;
-    this.sent = request(0, 0, 0, 0, List.of());
-    this.reply = new PermitReply(0, size, 0, 0, false, false, List.of());
+    this.onPeerWaitTokens = onPeerWaitTokens;
+    this.lastRequest = request(0, 0, 0, 0, List.of());
+    this.lastReply = new PermitReply(0, size, 0, 0, false, false, List.of());
   }
 
   /** Shrinks this lease by the reserved permit, which has a lease of its own. */
@@ -118,17 +118,17 @@ final class PermitLease {
     size--;
     // Idle permits were counted against the larger size, so they must be asked for again.
     reportDue |= allowed > 0;
-    allowed = fallback ? Math.min(allowed, fallbackShare()) : 0;
+    allowed = usingLocalShare ? Math.min(allowed, fallbackShare()) : 0;
   }
 
   /** Returns whether the reserved permit is usable. In an outage it is part of the local share. */
   boolean leavesRoomFor(PermitLease reserve) {
-    return !reserve.fallback || share() > 1;
+    return !reserve.usingLocalShare || share() > 1;
   }
 
   /** Returns how many loads this process may run concurrently. */
   int allowed() {
-    return fallback || isValid(answeredNanos) ? allowed : 0;
+    return usingLocalShare || isValid(answeredNanos) ? allowed : 0;
   }
 
   private boolean isValid(long sentNanos) {
@@ -136,16 +136,16 @@ final class PermitLease {
   }
 
   boolean allowsRefresh() {
-    return fallback || !reply.foregroundWaiting();
+    return usingLocalShare || !lastReply.foregroundWaiting();
   }
 
   /** Returns whether a report is in progress that may bring more permits. */
   boolean isAwaitingReply() {
-    return inProgress && !fallback;
+    return reportInProgress && !usingLocalShare;
   }
 
   List<String> reportedWaits() {
-    return sent.waits();
+    return lastRequest.waits();
   }
 
   private int share() {
@@ -158,18 +158,18 @@ final class PermitLease {
   }
 
   private int sizeInEffect() {
-    return (unsupported ? size : Math.min(size, reply.permits())) + reserved;
+    return (unsupported ? size : Math.min(size, lastReply.permits())) + reserved;
   }
 
   LoadLimitState state(int running, int runningReserved, int queued) {
     return new LoadLimitState(
         limit.name(),
         sizeInEffect(),
-        Math.max(held, running) + runningReserved,
+        Math.max(heldPermits, running) + runningReserved,
         running + runningReserved,
         queued,
         share(),
-        !fallback);
+        !usingLocalShare);
   }
 
   void reportSoon() {
@@ -178,7 +178,7 @@ final class PermitLease {
 
   /** Reports immediately, and falls back on the local share unless the store replies promptly. */
   void suspectOutage() {
-    if (fallback || outageSuspected) {
+    if (usingLocalShare || outageSuspected) {
       return;
     }
     outageSuspected = true;
@@ -195,13 +195,13 @@ final class PermitLease {
                     fallBack(UNREACHABLE);
                   }
                 }),
-        SUSPICION_NANOS);
+        OUTAGE_PROBE_TIMEOUT_NANOS);
   }
 
   /** See {@link LoadLimiter#leave}. */
   void leave(boolean permanently, CompletableFuture<Boolean> done) {
     leaving |= permanently;
-    if (unsupported || !(member || inProgress)) {
+    if (unsupported || !(isRegistered || reportInProgress)) {
       deactivate();
       done.complete(true);
     } else {
@@ -215,14 +215,16 @@ final class PermitLease {
    * notification when permits become free.
    */
   boolean needsReport(int running, int foreground, int wanted) {
-    if (inProgress || unsupported || (engine.isClosed() && pendingLeaves.isEmpty())) {
+    if (reportInProgress || unsupported || (engine.isClosed() && pendingLeaves.isEmpty())) {
       return false;
     }
-    boolean surplus = running < held && (reply.contended() || leaving);
+    boolean surplus = running < heldPermits && (lastReply.contended() || leaving);
     boolean shortage =
-        (foreground > Math.max(running, sent.foreground()) && sent.foreground() <= held)
-            || (wanted > Math.max(running, sent.wanted()) && sent.wanted() <= held);
-    return reportDue || (!fallback && (surplus || shortage));
+        (foreground > Math.max(running, lastRequest.foreground())
+                && lastRequest.foreground() <= heldPermits)
+            || (wanted > Math.max(running, lastRequest.wanted())
+                && lastRequest.wanted() <= heldPermits);
+    return reportDue || (!usingLocalShare && (surplus || shortage));
   }
 
   private PermitRequest request(
@@ -237,7 +239,7 @@ final class PermitLease {
         foreground,
         wanted,
         waits,
-        member ? processes : 0,
+        isRegistered ? processes : 0,
         leaving || !pendingLeaves.isEmpty()
             ? 0
             : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
@@ -246,20 +248,22 @@ final class PermitLease {
   void report(int running, int foreground, int wanted, List<String> waits) {
     timer.cancel();
     reportDue = false;
-    inProgress = true;
-    allowed = fallback && wanted > 0 ? allowed : Math.min(allowed(), running);
-    fallback &= wanted > 0;
-    held = Math.max(running, allowed);
-    PermitRequest request = request(sent.sequence() + 1, held, foreground, wanted, waits);
-    sent = request;
+    reportInProgress = true;
+    allowed = usingLocalShare && wanted > 0 ? allowed : Math.min(allowed(), running);
+    usingLocalShare &= wanted > 0;
+    heldPermits = Math.max(running, allowed);
+    PermitRequest request =
+        request(lastRequest.sequence() + 1, heldPermits, foreground, wanted, waits);
+    lastRequest = request;
     List<CompletableFuture<Boolean>> stops = List.copyOf(pendingLeaves);
     pendingLeaves.clear();
     Gateway gateway = engine.gateway();
     Duration sinceFailure = gateway.sinceFailure();
     boolean lastTry =
-        failed || (sinceFailure != null && sinceFailure.toMillis() < gateway.timeoutMillis());
+        lastReportFailed
+            || (sinceFailure != null && sinceFailure.toMillis() < gateway.timeoutMillis());
     long sentNanos = engine.env().nanoTime();
-    gateway.ask(
+    gateway.callIfAvailable(
         cache,
         "PERMITS",
         key,
@@ -267,7 +271,7 @@ final class PermitLease {
         (answer, error) ->
             serial.execute(
                 () -> {
-                  inProgress = false;
+                  reportInProgress = false;
                   if (answer != null && isValid(sentNanos)) {
                     onReply(answer, sentNanos);
                   } else {
@@ -286,7 +290,7 @@ final class PermitLease {
   }
 
   private boolean isIdle() {
-    return held == 0 && sent.wanted() == 0 && sent.waits().isEmpty();
+    return heldPermits == 0 && lastRequest.wanted() == 0 && lastRequest.waits().isEmpty();
   }
 
   private void onReply(PermitReply answer, long sentNanos) {
@@ -309,14 +313,14 @@ final class PermitLease {
     } else if (!isReserve) {
       events.loadLimitRestored(limit.name());
     }
-    reply = answer;
+    lastReply = answer;
     answeredNanos = sentNanos;
     allowed = Math.min(answer.allowed(), size);
-    held = Math.max(held, allowed);
-    failed = false;
-    fallback = false;
-    if (!member) {
-      member = true;
+    heldPermits = Math.max(heldPermits, allowed);
+    lastReportFailed = false;
+    usingLocalShare = false;
+    if (!isRegistered) {
+      isRegistered = true;
       joinedNanos = sentNanos;
       formerProcesses = Math.max(formerProcesses, processes);
     } else if (sentNanos - joinedNanos >= MEMBERSHIP_NANOS) {
@@ -329,37 +333,37 @@ final class PermitLease {
         Math.min(
             renewal - (engine.env().nanoTime() - sentNanos),
             TimeUnit.MILLISECONDS.toNanos(answer.againMillis())));
-    onAnswer.accept(answer.waits());
+    onPeerWaitTokens.accept(answer.waits());
   }
 
   /** Retries a failed report once before falling back, because the permits are still valid. */
   private void onFailure(boolean lastTry) {
-    failed = !isIdle();
+    lastReportFailed = !isIdle();
     if (!lastTry) {
-      failed = true;
+      lastReportFailed = true;
       reportDue = true;
       return;
     }
     scheduleNext(RETRY_NANOS);
-    if (sent.wanted() > 0) {
+    if (lastRequest.wanted() > 0) {
       fallBack(UNREACHABLE);
     }
   }
 
   private void fallBack(String cause) {
-    fallback = true;
+    usingLocalShare = true;
     allowed = fallbackShare();
     if (!isReserve) {
       events.loadLimitDegraded(
           limit.name(),
           cause + ", so this process uses " + share() + " of its permits independently");
     }
-    onAnswer.accept(List.of());
+    onPeerWaitTokens.accept(List.of());
   }
 
   private void scheduleNext(long nanos) {
-    long sequence = sent.sequence();
-    if (isIdle() && !member) {
+    long sequence = lastRequest.sequence();
+    if (isIdle() && !isRegistered) {
       return;
     }
     Runnable next = isIdle() ? this::deactivate : this::reportSoon;
@@ -368,7 +372,7 @@ final class PermitLease {
             () ->
                 serial.execute(
                     () -> {
-                      if (sent.sequence() == sequence) {
+                      if (lastRequest.sequence() == sequence) {
                         next.run();
                       }
                     }),
@@ -401,7 +405,7 @@ final class PermitLease {
   }
 
   private void onNotified(int count, boolean report) {
-    if (member) {
+    if (isRegistered) {
       processes = count > 0 ? count : processes;
       reportDue |= report;
     }
@@ -417,7 +421,7 @@ final class PermitLease {
 
   private void deactivate() {
     timer.cancel();
-    member = false;
+    isRegistered = false;
     subscribed = false;
     if (subscription != null) {
       subscription.close();

@@ -85,7 +85,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   public void onLoadDone() {}
 
   @Override
-  public boolean isGone() {
+  public boolean hasEnded() {
     return future.isDone();
   }
 
@@ -95,7 +95,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   }
 
   /** Returns the future for the application. Cancelling it ends the call. */
-  public CompletableFuture<@Nullable V> view() {
+  public CompletableFuture<@Nullable V> resultFuture() {
     CompletableFuture<@Nullable V> view = new CompletableFuture<>();
     CompletionStage<Lookup<V>> answered = future;
     answered.whenComplete(

@@ -25,7 +25,8 @@ final class BatchPermit<K, V> {
   private Consumer<Set<LoadRun<K, V>>> onDone = remaining -> {};
   private boolean done;
 
-  private BatchPermit(CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.Claim> claims) {
+  private BatchPermit(
+      CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.KeyDemand> claims) {
     this.runs = new LinkedHashSet<>(runs);
     this.serial = new Serial(LoadLimiter::logBug);
     this.permit =
@@ -38,10 +39,10 @@ final class BatchPermit<K, V> {
 
   /** Returns null if the loads need no permit. */
   static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
-    List<Permit.Claim> claims = new ArrayList<>();
+    List<Permit.KeyDemand> claims = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {
-      if (run.permits != null && run.permits.claim != null) {
-        claims.add(run.permits.claim);
+      if (run.permits != null && run.permits.demand != null) {
+        claims.add(run.permits.demand);
       }
     }
     return claims.isEmpty() ? null : new BatchPermit<>(cache, runs, claims);

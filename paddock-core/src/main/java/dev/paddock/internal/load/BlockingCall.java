@@ -114,7 +114,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public boolean isGone() {
+  public boolean hasEnded() {
     return outcome != null;
   }
 

@@ -46,7 +46,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
    */
 
   /** Runs the bulk loader on the caller's thread or on the executor. */
-  public interface Context {
+  public interface StepExecutor {
     /** Schedules a step. Returns false if it is rejected. */
     boolean execute(Call.Step step);
   }
@@ -79,7 +79,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private final boolean reentrant;
   private final int maxBatchSize;
   private final Duration maxLoadTime;
-  private final Context context;
+  private final StepExecutor context;
   private final Runnable onKeysCollected;
   private final Runnable onIdle;
 
@@ -89,7 +89,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private List<KeyLoad<K, V>> ready = new ArrayList<>();
   private boolean paused;
   private boolean idleReported;
-  private long runs;
+  private long batchNumber;
   private boolean running;
   private boolean callerLeft;
 
@@ -105,7 +105,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       CacheParts<K, V> cache,
       BulkLoader<K, V> loader,
       CallerContext caller,
-      Context context,
+      StepExecutor context,
       Runnable onKeysCollected,
       Runnable onIdle) {
     this.cache = cache;
@@ -233,7 +233,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
         idleReported = true;
       } else {
         running = true;
-        number = ++runs;
+        number = ++batchNumber;
         List<KeyLoad<K, V>> first = ready.subList(0, Math.min(maxBatchSize, ready.size()));
         next = new ArrayList<>(first);
         first.clear();
@@ -254,18 +254,18 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
             ? null
             : BatchPermit.of(cache, parts.stream().map(part -> part.run).toList());
     if (batch == null) {
-      handOver(parts, number, List.of());
+      dispatchBatch(parts, number, List.of());
     } else {
       batch.request(
           runs ->
-              handOver(
+              dispatchBatch(
                   parts.stream().filter(part -> runs.contains(part.run)).toList(),
                   number,
                   List.of(batch.permit)));
     }
   }
 
-  private void handOver(List<KeyLoad<K, V>> parts, long number, List<Permit> permits) {
+  private void dispatchBatch(List<KeyLoad<K, V>> parts, long number, List<Permit> permits) {
     Call.Step step =
         new Call.Step() {
           @Override
@@ -325,7 +325,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
         };
     List<StoreKey> storeKeys = parts.stream().map(part -> part.run.storeKey()).toList();
     List<Permit> scope =
-        parts.stream().map(part -> part.run.scope()).reduce(permits, Permit::union);
+        parts.stream().map(part -> part.run.borrowablePermits()).reduce(permits, Permit::union);
     caller.run(
         () -> LoadStack.run(space, storeKeys, reentrant, scope, loading),
         error -> completeBatch(byKey, null, error, overdue, number, permits));
@@ -380,7 +380,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     boolean mine;
     lock.lock();
     try {
-      mine = running && number == runs;
+      mine = running && number == batchNumber;
       if (mine) {
         running = false;
       }

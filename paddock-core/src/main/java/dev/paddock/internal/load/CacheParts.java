@@ -33,7 +33,7 @@ public record CacheParts<K, V>(
     EntryPolicy<V> policy,
     EntryFactory entries,
     LocalState<K, V> local,
-    EarlyRefresh early,
+    EarlyRefresh earlyRefresh,
     @Nullable LoadLimiter limiter) {
 
   public static <K, V> CacheParts<K, V> of(
@@ -57,11 +57,12 @@ public record CacheParts<K, V>(
                 space.prefix(),
                 lag.toNanos(),
                 Limits.millisRoundedUp(config.tagSkew()),
-                Limits.millisRoundedUp(config.timeToLive().plus(EntryPolicy.kept(config))));
+                Limits.millisRoundedUp(
+                    config.timeToLive().plus(EntryPolicy.staleRetention(config))));
     return new CacheParts<>(
         engine,
         config,
-        Wording.ofBuild(),
+        Wording.current(),
         events,
         space,
         coder,

@@ -47,21 +47,21 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** The fleet-wide permits of the loaders that made this call. */
   final List<Permit> permits;
 
-  public final NextAttempt next;
+  public final NextAttempt nextAttempt;
 
   private CallerContext context = CallerContext.NONE;
   private boolean fromBatch;
   private boolean direct;
 
-  private @Nullable StoredEntry passedTagCheck;
+  private @Nullable StoredEntry tagCheckedEntry;
   private @Nullable StoredEntry staleFallback;
   private boolean refreshing;
 
   // The history and the timers are created on demand, because a hit needs neither.
   private @Nullable WaitHistory history;
   private Callers.@Nullable Timers timers;
-  private @Nullable Runnable keyWait;
-  private List<Runnable> otherWaits = List.of();
+  private @Nullable Runnable endKeyWait;
+  private List<Runnable> endOtherLimitWaits = List.of();
 
   /** Links the calls that share a read. Written by {@code ReadCoalescer}. */
   public @Nullable Call<K, V> nextInBatch;
@@ -79,7 +79,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   volatile @Nullable Runnable onLeft;
 
   /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
-  volatile boolean loads;
+  volatile boolean chosenToLoad;
 
   public Call(
       K key,
@@ -95,7 +95,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.startNanos = startNanos;
     this.claimant = loader instanceof Claimant.Source source ? source.claimant() : Claimant.UNKNOWN;
     this.refresh = refresh;
-    this.next = new NextAttempt(refresh);
+    this.nextAttempt = new NextAttempt(refresh);
     this.permits =
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
@@ -103,7 +103,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /** Reports an avoided load if the call has missed or waited. Returns false for a plain hit. */
-  public boolean reportShare(CacheEvents events) {
+  public boolean reportAvoidedLoad(CacheEvents events) {
     // A ClaimCall's caller reports its own events, because it may still reject the value.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
@@ -227,18 +227,18 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /** Returns whether the caller has left or has its answer. */
-  public abstract boolean isGone();
+  public abstract boolean hasEnded();
 
   /** Returns whether a load in this caller's context blocks the caller itself. */
   public abstract boolean blocks();
 
   /** Returns the entry whose tags this call has already found valid, if any. */
-  public @Nullable StoredEntry passedTagCheck() {
-    return passedTagCheck;
+  public @Nullable StoredEntry tagCheckedEntry() {
+    return tagCheckedEntry;
   }
 
   public void onTagCheckPassed(StoredEntry entry) {
-    passedTagCheck = entry;
+    tagCheckedEntry = entry;
   }
 
   /** Returns the stale value to serve if the load fails or takes too long. */
@@ -262,12 +262,12 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   boolean canUse(EntryPolicy<V> policy, StoredEntry entry) {
-    return policy.isGood(storeKey, entry, startNanos, hasPassed(entry));
+    return policy.isGood(storeKey, entry, startNanos, hasCheckedTagsOf(entry));
   }
 
   /** Returns whether this call has already checked the tags of an equivalent entry. */
-  private boolean hasPassed(StoredEntry entry) {
-    StoredEntry passed = passedTagCheck;
+  private boolean hasCheckedTagsOf(StoredEntry entry) {
+    StoredEntry passed = tagCheckedEntry;
     return passed != null
         && passed.loadStartMillis() == entry.loadStartMillis()
         && passed.tags().equals(entry.tags())
@@ -313,37 +313,37 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return permits;
   }
 
-  void blockOnKey(LoadLimiter limiter) {
-    if (keyWait == null) {
-      keyWait = limiter.block(this, storeKey);
+  void registerKeyWait(LoadLimiter limiter) {
+    if (endKeyWait == null) {
+      endKeyWait = limiter.registerWait(this, storeKey);
     }
   }
 
-  void unblockKey() {
-    if (keyWait != null) {
-      keyWait.run();
-      keyWait = null;
+  void unregisterKeyWait() {
+    if (endKeyWait != null) {
+      endKeyWait.run();
+      endKeyWait = null;
     }
   }
 
   /** Reports this wait to the other load limits whose permits the enclosing loaders hold. */
-  void blockOtherLimits(@Nullable LoadLimiter own) {
+  void registerWaitWithOtherLimits(@Nullable LoadLimiter own) {
     if (!permits.isEmpty()) {
-      otherWaits =
+      endOtherLimitWaits =
           permits.stream()
               .map(permit -> permit.limiter)
               .filter(limiter -> limiter != own)
               .distinct()
-              .map(limiter -> limiter.block(this, null))
+              .map(limiter -> limiter.registerWait(this, null))
               .toList();
     }
   }
 
-  void unblock() {
-    unblockKey();
-    for (Runnable end : otherWaits) {
+  void unregisterWaits() {
+    unregisterKeyWait();
+    for (Runnable end : endOtherLimitWaits) {
       end.run();
     }
-    otherWaits = List.of();
+    endOtherLimitWaits = List.of();
   }
 }

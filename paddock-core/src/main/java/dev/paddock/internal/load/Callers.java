@@ -104,15 +104,15 @@ final class Callers<K, V> {
   }
 
   /** Reports the waiters to the load limit, because the lease holder may be queued for a permit. */
-  void awaitHolder() {
+  void reportWaitToLimiter() {
     if (limiter != null) {
-      all().forEach(this::awaitHolder);
+      all().forEach(this::reportWaitToLimiter);
     }
   }
 
-  void awaitHolder(Call<K, V> call) {
+  void reportWaitToLimiter(Call<K, V> call) {
     if (limiter != null) {
-      call.blockOnKey(limiter);
+      call.registerKeyWait(limiter);
     }
   }
 
@@ -128,7 +128,7 @@ final class Callers<K, V> {
   /** Removes the callers that were cancelled, interrupted or answered elsewhere. */
   void prune() {
     for (Call<K, V> call : all()) {
-      if (call.isGone()) {
+      if (call.hasEnded()) {
         remove(call);
         endWait(call, WaitEnd.CANCELLED);
       }
@@ -152,14 +152,14 @@ final class Callers<K, V> {
     call.waited = true;
     call.onLeft = () -> serial.accept(() -> endWaitIfPresent(call));
     call.onWaitStarted();
-    call.blockOtherLimits(limiter);
+    call.registerWaitWithOtherLimits(limiter);
     long now = engine.env().nanoTime();
     timers.waitingSinceNanos = now;
     waits.onStart();
     WaitObserver observer =
         call.loader instanceof WaitObserver own ? own : call.claimant().observer();
     if (observer != null) {
-      engine.events().guard(observer, () -> timers.onWaitEnd = observer.waitBegins());
+      engine.events().runSafely(observer, () -> timers.onWaitEnd = observer.waitBegins());
     }
     long left =
         call.isFromBatch()
@@ -217,7 +217,7 @@ final class Callers<K, V> {
   /** Cancels a caller's timers, and reports the end of its wait. */
   void endWait(Call<K, V> call, WaitEnd end) {
     Timers timers = call.timers();
-    call.unblock();
+    call.unregisterWaits();
     cancelLoadTimer(call);
     if (timers.maxWait != null) {
       timers.maxWait.cancel();
@@ -232,9 +232,9 @@ final class Callers<K, V> {
     Consumer<WaitEnd> listener = timers.onWaitEnd;
     if (listener != null) {
       timers.onWaitEnd = null;
-      engine.events().guard(listener, () -> listener.accept(end));
+      engine.events().runSafely(listener, () -> listener.accept(end));
     }
-    if (engine.events().on()) {
+    if (engine.events().hasListeners()) {
       Duration waited = Duration.ofNanos(nanos);
       engine.events().emit(new CacheEvent.WaitEnded(cache, call.storeKey.toString(), waited, end));
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The call behind a {@link Claim}. Its steps contain no user code, so they run inline. */
 public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** A stand-in loader that hands the load to the caller as a {@link GrantedLoad}. */
-  record Handover<K, V>(
+  record GrantingLoader<K, V>(
       CompletableFuture<Answer> answer, boolean blocking, Claimant claimant, GrantObserver observer)
       implements Loader<K, V>, Claimant.Source {
     @Override
@@ -32,7 +32,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     }
   }
 
-  private final Handover<K, V> handover;
+  private final GrantingLoader<K, V> handover;
   private final CompletableFuture<Boolean> waiting = new CompletableFuture<>();
 
   public static <K, V> ClaimCall<K, V> of(
@@ -46,7 +46,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return new ClaimCall<>(
         key,
         storeKey,
-        new Handover<>(new CompletableFuture<>(), blocking, claimant, observer),
+        new GrantingLoader<>(new CompletableFuture<>(), blocking, claimant, observer),
         options,
         startNanos);
   }
@@ -54,7 +54,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   private ClaimCall(
       K key,
       StoreKey storeKey,
-      Handover<K, V> handover,
+      GrantingLoader<K, V> handover,
       CallOptions<K, V> options,
       long startNanos) {
     super(key, storeKey, handover, options, startNanos, false);
@@ -135,7 +135,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   public void onLoadDone() {}
 
   @Override
-  public boolean isGone() {
+  public boolean hasEnded() {
     return answer().isDone();
   }
 

@@ -73,7 +73,7 @@ final class CurrentLease {
    * @param ending what waiters in other processes learn about the load, if anything
    * @param coolDownMillis the failure backoff to start if there is no ending
    */
-  void release(@Nullable Ending ending, long coolDownMillis) {
+  void release(@Nullable UnstoredOutcome ending, long coolDownMillis) {
     FillLease held = lease;
     lease = null;
     if (held == null) {

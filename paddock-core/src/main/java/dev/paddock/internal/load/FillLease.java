@@ -69,7 +69,7 @@ final class FillLease {
 
   private volatile long validUntilNanos;
   private int renewals;
-  private volatile boolean ranOut;
+  private volatile boolean expiredLocally;
   private Environment.@Nullable Timer renewTimer;
   private Environment.@Nullable Timer lossTimer;
 
@@ -138,7 +138,7 @@ final class FillLease {
         return;
       }
       state = State.EXPIRED;
-      ranOut = true;
+      expiredLocally = true;
       toNotify = takeCallbacks();
     } finally {
       lock.unlock();
@@ -201,7 +201,7 @@ final class FillLease {
       lock.unlock();
     }
     if (renewed) {
-      if (events.on()) {
+      if (events.hasListeners()) {
         events.emit(new CacheEvent.LeaseRenewed(cache, key.toString()));
       }
     } else if (outcome != null) {
@@ -216,7 +216,7 @@ final class FillLease {
   }
 
   private void reportLoss(List<Runnable> callbacks, @Nullable ExtendOutcome outcome) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LeaseLost(cache, key.toString(), outcome));
     }
     callbacks.forEach(this::runCallback);
@@ -271,8 +271,8 @@ final class FillLease {
   }
 
   /** Returns whether the lease ever expired by the local clock. */
-  boolean ranOut() {
-    return ranOut;
+  boolean expiredLocally() {
+    return expiredLocally;
   }
 
   long leaseMillis() {
@@ -299,7 +299,7 @@ final class FillLease {
     } finally {
       lock.unlock();
     }
-    if (toNotify && events.on()) {
+    if (toNotify && events.hasListeners()) {
       events.emit(
           new CacheEvent.LeaseEnded(
               cache,

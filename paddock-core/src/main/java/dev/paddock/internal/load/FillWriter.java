@@ -30,8 +30,11 @@ final class FillWriter {
   private final Gateway gateway;
   private final LeaseSizing leases;
 
-  /** For each key, the owner of the latest unanswered release that reports an {@link Ending}. */
-  private final Map<StoreKey, String> tallying = new ConcurrentHashMap<>();
+  /**
+   * For each key, the owner of the latest unanswered release that reports an {@link
+   * UnstoredOutcome}.
+   */
+  private final Map<StoreKey, String> pendingOutcomeReports = new ConcurrentHashMap<>();
 
   FillWriter(CacheParts<?, ?> cache, LeaseSizing leases) {
     this.cache = cache;
@@ -46,7 +49,7 @@ final class FillWriter {
   }
 
   /** Returns whether an outcome proves that the key was not invalidated during the load. */
-  static boolean isProof(@Nullable FillOutcome outcome) {
+  static boolean provesNotInvalidated(@Nullable FillOutcome outcome) {
     return outcome == FillOutcome.STORED
         || outcome == FillOutcome.STORED_LATE
         || outcome == FillOutcome.SUPERSEDED;
@@ -85,7 +88,7 @@ final class FillWriter {
     // Other clients delete an adopted key without revoking its lease, and a retry could restore the
     // deleted value.
     boolean adopted = cache.config().keyFormat() instanceof RawValues;
-    gateway.ask(
+    gateway.callIfAvailable(
         cache.config().name(),
         "FILL",
         key,
@@ -95,10 +98,10 @@ final class FillWriter {
             retryLater(() -> fill(request, owned, ignored -> {}, retries - 1), retries);
           } else {
             cache.events().fillEnded(key, outcome);
-            if (isProof(outcome)) {
-              cache.local().replaced(key);
+            if (provesNotInvalidated(outcome)) {
+              cache.local().dropLocalCopies(key);
             } else if (owned) {
-              abandon(request, outcome == null ? retries : 0);
+              releaseAfterFailedFill(request, outcome == null ? retries : 0);
             }
           }
           then.accept(outcome);
@@ -107,13 +110,13 @@ final class FillWriter {
   }
 
   /** Releases the lease after a failed fill, using the fill's remaining retries. */
-  private void abandon(FillRequest request, int retries) {
+  private void releaseAfterFailedFill(FillRequest request, int retries) {
     var unused =
         release(request.key(), request.owner(), 0)
             .thenAccept(
                 released -> {
                   if (!released && retries > 0 && !engine.isClosed()) {
-                    retryLater(() -> abandon(request, retries - 1), retries);
+                    retryLater(() -> releaseAfterFailedFill(request, retries - 1), retries);
                   }
                 });
   }
@@ -129,16 +132,16 @@ final class FillWriter {
   }
 
   /** Releases a lease, and tells the waiters in other processes how its load has ended. */
-  void release(StoreKey key, String owner, Ending ending) {
+  void release(StoreKey key, String owner, UnstoredOutcome ending) {
     long grace = graceMillis(leases.leaseMillis());
-    tallying.put(key, owner);
+    pendingOutcomeReports.put(key, owner);
     var unused =
         release(key, () -> gateway.store().releaseAndTally(key, owner, grace, ending.weight))
-            .thenRun(() -> tallying.remove(key, owner));
+            .thenRun(() -> pendingOutcomeReports.remove(key, owner));
   }
 
-  boolean isTallying(StoreKey key) {
-    return tallying.containsKey(key);
+  boolean isReportingOutcome(StoreKey key) {
+    return pendingOutcomeReports.containsKey(key);
   }
 
   /** Releases the lease of a running load, whose value can still be stored later. */
@@ -170,7 +173,7 @@ final class FillWriter {
    *
    * @param minMillis how long the lease is to last from now, if that exceeds its usual length
    */
-  CompletionStage<Boolean> note(StoreKey key, FillLease lease, long note, long minMillis) {
+  CompletionStage<Boolean> updateNote(StoreKey key, FillLease lease, long note, long minMillis) {
     long millis = Math.max(minMillis, lease.leaseMillis());
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     gateway.call(
@@ -195,7 +198,7 @@ final class FillWriter {
   /** Checks that an invalidation has not revoked the lease, and then releases it. */
   void confirmAndRelease(StoreKey key, FillLease lease, Consumer<Boolean> then) {
     long millis = lease.leaseMillis();
-    gateway.ask(
+    gateway.callIfAvailable(
         cache.config().name(),
         "EXTEND",
         key,

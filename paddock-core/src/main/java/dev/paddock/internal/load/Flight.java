@@ -12,7 +12,7 @@ import dev.paddock.PaddockClosedException;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.limit.LoadGate;
 import dev.paddock.internal.load.Fallbacks.Reason;
-import dev.paddock.internal.load.LoadAttempt.Background;
+import dev.paddock.internal.load.LoadAttempt.BackgroundLoad;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class lets callers join and leave, and makes every change of {@link FlightState}. Three
  * stages do the work in between: {@link Acquisition}, {@link LoadSupervisor} and {@link
- * Settlement}. {@code docs/internals/loads.md} has the diagram and the invariants.
+ * LoadCompletion}. {@code docs/internals/loads.md} has the diagram and the invariants.
  *
  * <p>They all run in the tasks of one {@link Serial}, so they need no locks. Loaders, codecs and
  * fallbacks never run there, but in a caller's context.
  *
  * <p>There is no class per state, because states share data: a subscription lasts through many
- * polls, and a load outlives its timeout. {@link Answers} and {@link LoadAttempt.StartState} keep
- * the first and last stages independent of each other.
+ * polls, and a load outlives its timeout. {@link CallerResponder} and {@link
+ * LoadAttempt.StartState} keep the first and last stages independent of each other.
  */
 public final class Flight<K, V> {
   final long id;
@@ -45,7 +45,7 @@ public final class Flight<K, V> {
   private final StoreKey key;
   private final Serial serial = new Serial(this::onInternalFailure);
   private final Callers<K, V> callers;
-  private final Answers<K, V> answers;
+  private final CallerResponder<K, V> answers;
   private final Hedging<K, V> hedging;
   private final LoadTimeouts<K, V> timeouts;
   private final CurrentLease lease;
@@ -58,7 +58,7 @@ public final class Flight<K, V> {
   private volatile FlightState state = FlightState.NEW;
 
   /** The loader to run even if no caller is left; null if the flight exists only for callers. */
-  private @Nullable Background<K, V> background;
+  private @Nullable BackgroundLoad<K, V> background;
 
   /** The permit for a loader thread or a background refresh, granted or queued. */
   private LoadGate.@Nullable Ticket admission;
@@ -79,7 +79,7 @@ public final class Flight<K, V> {
     this.timer = new RestartableTimer(engine);
     this.lease = new CurrentLease(table.writer, key);
     this.callers = new Callers<>(cache, table.waits, serial::execute, this::onMaxWait);
-    this.answers = new Answers<>(table, key, callers, this::store);
+    this.answers = new CallerResponder<>(table, key, callers, this::storeCondition);
     this.timeouts = new LoadTimeouts<>(table, callers, this::onLoadTimeout, this::retryAfter);
     this.hedging = new Hedging<>(this, table, callers, answers, serial);
     FlightParts<K, V> parts =
@@ -94,7 +94,7 @@ public final class Flight<K, V> {
   /** Starts the flight as soon as {@code limit}, if any, has a permit for it. */
   void begin(
       List<Call<K, V>> first,
-      @Nullable Background<K, V> refresh,
+      @Nullable BackgroundLoad<K, V> refresh,
       LoadGate.@Nullable Partition limit) {
     serial.execute(
         () -> {
@@ -103,9 +103,9 @@ public final class Flight<K, V> {
           first.forEach(this::addLate);
           acquisition.skipStore(
               !first.isEmpty()
-                  && callers.all().stream().allMatch(call -> call.next.hasStoreFailed()));
+                  && callers.all().stream().allMatch(call -> call.nextAttempt.hasStoreFailed()));
           if (engine.isClosed()) {
-            onClose();
+            abort();
           } else if (limit == null || joined) {
             acquire();
           } else {
@@ -120,10 +120,10 @@ public final class Flight<K, V> {
   }
 
   /** Ends the flight if it is only backing off between refreshes. */
-  void endIfQuiet() {
+  void endIfBackingOff() {
     serial.execute(
         () -> {
-          if (state == FlightState.QUIET) {
+          if (state == FlightState.BACKING_OFF) {
             finish();
           }
         });
@@ -152,7 +152,7 @@ public final class Flight<K, V> {
                       ? table.writer.release(key, holder, 0)
                       : table.writer.releaseEarly(key, holder);
           if (close) {
-            onClose();
+            abort();
           }
           released.thenAccept(done::complete);
         });
@@ -233,7 +233,7 @@ public final class Flight<K, V> {
     }
   }
 
-  void leaveAdmission() {
+  void releaseAdmission() {
     if (admission != null) {
       admission.leave();
       admission = null;
@@ -247,9 +247,10 @@ public final class Flight<K, V> {
       case DONE, ABANDONED -> table.reads.startOver(List.of(call));
       case NEW -> {
         addLate(call);
-        acquisition.skipStore(store() == StoreCondition.FAILED && call.next.hasStoreFailed());
+        acquisition.skipStore(
+            storeCondition() == StoreCondition.FAILED && call.nextAttempt.hasStoreFailed());
         if (admission != null && (background != null || !table.waitsForThread(call))) {
-          leaveAdmission();
+          releaseAdmission();
           onAdmitted();
         } else if (table.fallbacks.hasFallback(call)) {
           callers.startWait(call);
@@ -257,16 +258,16 @@ public final class Flight<K, V> {
       }
       case QUEUED, LOADING -> {
         if (cannotUseResult(call)) {
-          table.remove(key, this);
+          table.stopJoins(key, this);
           table.reads.startOver(List.of(call));
           return;
         }
         addLate(call);
         supervisor.addWaiter(call);
       }
-      case QUIET -> {
+      case BACKING_OFF -> {
         // The store may have recovered since it failed for earlier callers.
-        acquisition.skipStore(call.next.hasStoreFailed());
+        acquisition.skipStore(call.nextAttempt.hasStoreFailed());
         addLate(call);
         acquire();
       }
@@ -288,7 +289,7 @@ public final class Flight<K, V> {
     return state == FlightState.LOADING
         && !lease.isPresent()
         && call instanceof ClaimCall
-        && !requireNonNull(supervisor.attempt()).needsNoProof(call);
+        && !requireNonNull(supervisor.attempt()).mayShareUnconfirmed(call);
   }
 
   private void addLate(Call<K, V> call) {
@@ -306,8 +307,8 @@ public final class Flight<K, V> {
       } else if (state == FlightState.ACQUIRING || supervisor.isQueued()) {
         background =
             state == FlightState.LOADING
-                ? new Background<>(call, requireNonNull(call.loader))
-                : Background.of(call);
+                ? new BackgroundLoad<>(call, requireNonNull(call.loader))
+                : BackgroundLoad.of(call);
       }
     }
   }
@@ -322,19 +323,19 @@ public final class Flight<K, V> {
       if (background == null) {
         finish();
       } else {
-        goQuiet(retryAfter().toMillis());
+        backOff(retryAfter().toMillis());
       }
     }
   }
 
   /** Refreshes in the background with this call's loader, if no other caller is left to load. */
-  void refreshAfter(Call<K, V> call) {
+  void keepLoaderForRefresh(Call<K, V> call) {
     if (callers.isEmpty() && background == null) {
-      background = Background.of(call);
+      background = BackgroundLoad.of(call);
     }
   }
 
-  @Nullable Background<K, V> background() {
+  @Nullable BackgroundLoad<K, V> background() {
     return background;
   }
 
@@ -349,8 +350,8 @@ public final class Flight<K, V> {
     return Duration.ofNanos(Math.max(left, 1_000_000L));
   }
 
-  private StoreCondition store() {
-    return acquisition.store();
+  private StoreCondition storeCondition() {
+    return acquisition.storeCondition();
   }
 
   // ---------------------------------------------------------------- transitions
@@ -376,15 +377,15 @@ public final class Flight<K, V> {
     }
   }
 
-  void goQuiet(long millis) {
+  void backOff(long millis) {
     if (background != null) {
       background.skip();
     }
-    leaveAdmission();
-    state = FlightState.QUIET;
+    releaseAdmission();
+    state = FlightState.BACKING_OFF;
     acquisition.reset();
     acquisition.stopWatching();
-    timer.start(Math.max(millis, 1) * 1_000_000L, this::endIfQuiet);
+    timer.start(Math.max(millis, 1) * 1_000_000L, this::endIfBackingOff);
   }
 
   /** Serves the callers that arrived before the request. Later ones read the key again. */
@@ -392,8 +393,8 @@ public final class Flight<K, V> {
     List<Call<K, V>> served = callers.covered();
     List<Call<K, V>> again = callers.late();
     // Serve the callers before finish(), which makes a system call to unsubscribe.
-    table.remove(key, this);
-    table.forget(this);
+    table.stopJoins(key, this);
+    table.unregister(this);
     answers.serve(served, entry);
     finish();
     answers.startOver(again);
@@ -426,7 +427,7 @@ public final class Flight<K, V> {
     if (lease.owned() != null) {
       supervisor.end(false);
       lease.release();
-      callers.all().forEach(call -> call.next.forceIfRefresh());
+      callers.all().forEach(call -> call.nextAttempt.forceIfRefresh());
       acquisition.reset();
       startWaiting();
       timer.start(nanos, () -> serial.execute(this::poll));
@@ -439,7 +440,7 @@ public final class Flight<K, V> {
     cache.events().loadRefused(key);
     lease.release();
     if (callers.isEmpty()) {
-      goQuiet(engine.gateway().timeoutMillis());
+      backOff(engine.gateway().timeoutMillis());
     } else {
       answers.failAll(finish(), Reason.QUEUE_FULL, Duration.ZERO, null);
     }
@@ -459,9 +460,9 @@ public final class Flight<K, V> {
   void abandon() {
     lease.stopRenewing();
     supervisor.end(false);
-    leaveAdmission();
+    releaseAdmission();
     hedging.close();
-    table.remove(key, this);
+    table.stopJoins(key, this);
     state = FlightState.ABANDONED;
   }
 
@@ -481,7 +482,7 @@ public final class Flight<K, V> {
    * their value is already loaded or their thread is in the loader. The lease has already been
    * released.
    */
-  void onClose() {
+  void abort() {
     lease.forget();
     LoadAttempt<K, V> load = supervisor.attempt();
     boolean loading = state.expectsResult();
@@ -508,7 +509,7 @@ public final class Flight<K, V> {
       load.settled.complete(null);
     }
     for (Call<K, V> call : finish()) {
-      call.unblock();
+      call.unregisterWaits();
       call.fail(
           new LoadFailedException(
               "loading " + key + " failed inside Paddock: please report this", bug, Duration.ZERO));
@@ -521,9 +522,9 @@ public final class Flight<K, V> {
       background.skip();
     }
     supervisor.end(state == FlightState.LOADING);
-    table.remove(key, this);
-    table.forget(this);
-    leaveAdmission();
+    table.stopJoins(key, this);
+    table.unregister(this);
+    releaseAdmission();
     state = FlightState.DONE;
     List<Call<K, V>> all = callers.all();
     callers.clear();

@@ -11,11 +11,11 @@ enum FlightMode {
   /** One caller's load that runs even if another load holds the lease, and may still be stored. */
   BYPASS,
   /**
-   * A transaction's load of a key in {@linkplain Doubts doubt}. It takes over the lease, so that
-   * its value replaces those of older loads, and leaves that value unconfirmed, so that no waiter
-   * gets it.
+   * A transaction's load of a key in {@linkplain KeysInDoubt doubt}. It takes over the lease, so
+   * that its value replaces those of older loads, and leaves that value unconfirmed, so that no
+   * waiter gets it.
    */
-  OWN,
+  IN_DOUBT,
   /** One caller's extra load after {@code maxWait}, as {@code Otherwise.LoadDegraded} requests. */
   DEGRADED,
   /** One caller's own load, without a lease; nothing is shared or stored. */
@@ -25,7 +25,7 @@ enum FlightMode {
 
   /** Returns whether the caller loads even while another load holds the lease. */
   boolean skipsWaiting() {
-    return this == BYPASS || this == OWN;
+    return this == BYPASS || this == IN_DOUBT;
   }
 
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */

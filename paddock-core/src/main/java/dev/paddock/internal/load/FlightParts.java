@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The collaborators that the stages of one {@link Flight} share.
  *
- * @param early the fresh value that the flight replaces before it expires, if any
+ * @param entryToRefresh the fresh value that the flight replaces before it expires, if any
  */
 record FlightParts<K, V>(
     FlightTable<K, V> table,
     StoreKey key,
     FlightMode mode,
-    @Nullable StoredEntry early,
+    @Nullable StoredEntry entryToRefresh,
     Serial serial,
     Callers<K, V> callers,
-    Answers<K, V> answers,
+    CallerResponder<K, V> answers,
     Hedging<K, V> hedging,
     LoadTimeouts<K, V> timeouts,
     CurrentLease lease) {}

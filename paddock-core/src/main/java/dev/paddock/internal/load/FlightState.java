@@ -17,7 +17,7 @@ enum FlightState {
    * process holds the lease. It stays registered so that stale hits do not each start a new
    * refresh.
    */
-  QUIET,
+  BACKING_OFF,
   /** The load is waiting for a permit, and keeps any lease meanwhile. */
   QUEUED,
   /** The load has been handed to a caller or the executor. */

@@ -34,13 +34,13 @@ public final class FlightTable<K, V> {
   private static final int MAX_QUEUED_REFRESHES = 10_000;
   private static final int MAX_LOADER_THREADS = 256;
 
-  public final WaitPolicy waiting;
+  public final WaitPolicy waitPolicy;
   public final WaitCounter waits = new WaitCounter();
-  public final Doubts doubts;
+  public final KeysInDoubt keysInDoubt;
   final CacheParts<K, V> cache;
   final ReadCallbacks<K, V> reads;
   final Fallbacks<K, V> fallbacks;
-  final LeaseSizing leases;
+  final LeaseSizing leaseSizing;
   final FillWriter writer;
   final Receipts receipts;
   final LoadGate.Partition bulkhead;
@@ -66,12 +66,13 @@ public final class FlightTable<K, V> {
   public FlightTable(CacheParts<K, V> cache, LoadGate gate, ReadCallbacks<K, V> reads) {
     this.cache = cache;
     this.reads = reads;
-    this.waiting = new WaitPolicy(cache);
+    this.waitPolicy = new WaitPolicy(cache);
 
-    this.leases = new LeaseSizing(cache.engine().env(), cache.engine().events(), cache.config());
-    this.writer = new FillWriter(cache, leases);
-    this.doubts = new Doubts(cache);
-    this.receipts = new Receipts(cache, doubts);
+    this.leaseSizing =
+        new LeaseSizing(cache.engine().env(), cache.engine().events(), cache.config());
+    this.writer = new FillWriter(cache, leaseSizing);
+    this.keysInDoubt = new KeysInDoubt(cache);
+    this.receipts = new Receipts(cache, keysInDoubt);
     this.bulkhead =
         gate.partition(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
     this.fallbacks =
@@ -114,12 +115,12 @@ public final class FlightTable<K, V> {
   }
 
   /** Adds calls to their key's flight. {@code missing} means that a read has just missed. */
-  public void enter(List<Call<K, V>> calls, boolean missing) {
+  public void joinOrStart(List<Call<K, V>> calls, boolean missing) {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
-      boolean bypasses = waiting.recordArrival(call);
-      if (doubts.needsOwnLoad(call)) {
-        loadAlone(call, FlightMode.OWN);
+      boolean bypasses = waitPolicy.recordArrival(call);
+      if (keysInDoubt.needsOwnLoad(call)) {
+        loadAlone(call, FlightMode.IN_DOUBT);
       } else if (bypasses) {
         loadAlone(call, FlightMode.BYPASS);
       } else {
@@ -135,7 +136,8 @@ public final class FlightTable<K, V> {
   /** Starts a flight for the calls, or returns the one that their key already has. */
   private @Nullable Flight<K, V> beginOrFind(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
-    Map<StoreKey, Flight<K, V>> flights = calls.get(0).next.isInProcess() ? inProcess : joinable;
+    Map<StoreKey, Flight<K, V>> flights =
+        calls.get(0).nextAttempt.isInProcess() ? inProcess : joinable;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
@@ -166,7 +168,7 @@ public final class FlightTable<K, V> {
       call.startRefreshing(entry);
       begin(flight, List.of(call), null);
     } else {
-      begin(flight, List.of(), LoadAttempt.Background.of(call));
+      begin(flight, List.of(), LoadAttempt.BackgroundLoad.of(call));
     }
     return true;
   }
@@ -202,7 +204,7 @@ public final class FlightTable<K, V> {
   /** Lets a call that has waited in vain run its own load, which is stored like any other. */
   void loadWithoutWaiting(Call<K, V> call) {
     if (!call.tryLoadAlone()) {
-      call.next.forceIfRefresh();
+      call.nextAttempt.forceIfRefresh();
       loadAlone(call, FlightMode.BYPASS);
     }
   }
@@ -224,7 +226,7 @@ public final class FlightTable<K, V> {
   private void begin(
       Flight<K, V> flight,
       List<Call<K, V>> calls,
-      LoadAttempt.@Nullable Background<K, V> background) {
+      LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
     all.put(flight.id, flight);
     byKey.compute(
         flight.key(),
@@ -310,7 +312,7 @@ public final class FlightTable<K, V> {
 
   void share(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
     if (!cache.config().copyValues() || loaded.value() == null) {
-      call.reportShare(cache.events());
+      call.reportAvoidedLoad(cache.events());
       call.answer(LoadedValue.lookup(loaded.value()));
       return;
     }
@@ -321,7 +323,7 @@ public final class FlightTable<K, V> {
           if (copy == null && cache.coder().requiresCopies) {
             ifNotCopied.run();
           } else {
-            call.reportShare(cache.events());
+            call.reportAvoidedLoad(cache.events());
             call.answerInline(LoadedValue.lookup(copy != null ? copy : loaded.value()));
           }
         });
@@ -342,7 +344,7 @@ public final class FlightTable<K, V> {
         });
     Flight<K, V> flight = joinable.get(key);
     if (flight != null && flight != except && joinable.remove(key, flight)) {
-      flight.endIfQuiet();
+      flight.endIfBackingOff();
     }
   }
 
@@ -360,12 +362,12 @@ public final class FlightTable<K, V> {
     all.values().stream().map(Flight::key).filter(test).forEach(this::detach);
   }
 
-  void remove(StoreKey key, Flight<K, V> flight) {
+  void stopJoins(StoreKey key, Flight<K, V> flight) {
     joinable.remove(key, flight);
     inProcess.remove(key, flight);
   }
 
-  void forget(Flight<K, V> flight) {
+  void unregister(Flight<K, V> flight) {
     all.remove(flight.id);
     byKey.computeIfPresent(
         flight.key(),

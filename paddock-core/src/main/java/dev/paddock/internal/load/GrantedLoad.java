@@ -32,7 +32,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   private final GrantObserver observer;
   private final CompletableFuture<@Nullable FillOutcome> settled;
-  private volatile @Nullable Duration filledFor;
+  private volatile @Nullable Duration filledTtl;
 
   GrantedLoad(LoadRun<K, V> run, GrantObserver observer) {
     this.run = run;
@@ -41,7 +41,8 @@ public final class GrantedLoad<K, V> implements Grant {
     this.settled =
         attempt.settled.whenComplete(
             (outcome, never) ->
-                observer.ended(FillWriter.isProof(outcome), filledFor, attempt.loadNanos()));
+                observer.ended(
+                    FillWriter.provesNotInvalidated(outcome), filledTtl, attempt.loadNanos()));
   }
 
   public KeyRange key() {
@@ -57,11 +58,11 @@ public final class GrantedLoad<K, V> implements Grant {
   public boolean isCurrent() {
     // Avoid attempt.isCurrent(): its change counters are shared between keys, so a large
     // transaction's writes to other keys would look like a change to this one.
-    return !(attempt.detached || attempt.forgotten) || attempt.flight.isJoinable();
+    return !(attempt.detached || attempt.unregistered) || attempt.flight.isJoinable();
   }
 
   /** Records that the caller has found a value, and will not run its method. */
-  public void avoided() {
+  public void markAvoided() {
     attempt.avoided = true;
   }
 
@@ -88,12 +89,12 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean isStorable() {
-    return isCurrent() && (attempt.storable || attempt.store.isOutage());
+    return isCurrent() && (attempt.storable || attempt.storeCondition.isOutage());
   }
 
   @Override
   public boolean isDegraded() {
-    return attempt.store.isOutage();
+    return attempt.storeCondition.isOutage();
   }
 
   @Override
@@ -108,7 +109,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean isInDoubt() {
-    return attempt.flight.mode == FlightMode.OWN;
+    return attempt.flight.mode == FlightMode.IN_DOUBT;
   }
 
   @Override
@@ -145,18 +146,18 @@ public final class GrantedLoad<K, V> implements Grant {
     if (!ended.compareAndSet(false, true)) {
       return completedFuture(Fill.SKIPPED);
     }
-    filledFor = timeToLive;
+    filledTtl = timeToLive;
     V payload = cast(RawValues.payload(bytes, timeToLive));
     return requireNonNull(ownWrites.get())
         .thenCompose(
             written -> {
               run.endGranted(payload, null);
-              return settled.thenApply(this::describe);
+              return settled.thenApply(this::toFillResult);
             });
   }
 
-  private Fill describe(@Nullable FillOutcome outcome) {
-    if (FillWriter.isProof(outcome)) {
+  private Fill toFillResult(@Nullable FillOutcome outcome) {
+    if (FillWriter.provesNotInvalidated(outcome)) {
       return outcome == FillOutcome.SUPERSEDED ? Fill.SUPERSEDED : Fill.STORED;
     }
     if (outcome == FillOutcome.INVALIDATED || !attempt.isCurrent()) {
@@ -164,7 +165,7 @@ public final class GrantedLoad<K, V> implements Grant {
     }
     return attempt.storable
         ? Fill.FAILED
-        : attempt.store.isOutage() ? Fill.UNPROTECTED : Fill.SKIPPED;
+        : attempt.storeCondition.isOutage() ? Fill.UNPROTECTED : Fill.SKIPPED;
   }
 
   @Override
@@ -193,7 +194,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public CompletableFuture<?> unawaited() {
+  public CompletableFuture<?> whenNoWaiters() {
     CompletableFuture<Boolean> unawaited = new CompletableFuture<>();
     attempt.supervisor.whenUnawaited(attempt, unawaited);
     return unawaited;

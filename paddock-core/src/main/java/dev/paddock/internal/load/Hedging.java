@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadNote}, and the lease that it takes over, if any. */
-  record Bid(long note, long epoch, long seq) {
-    static final Bid NONE = new Bid(0, StoredEntry.NO_EPOCH, 0);
+  record LeaseTerms(long note, long epoch, long seq) {
+    static final LeaseTerms NONE = new LeaseTerms(0, StoredEntry.NO_EPOCH, 0);
   }
 
   private record Holder(long epoch, long seq, LoadNote note, long sinceNanos) {}
@@ -51,9 +51,9 @@ final class Hedging<K, V> {
   private final WaitPolicy policy;
   private final EngineContext engine;
   private final Callers<K, V> callers;
-  private final Answers<K, V> answers;
+  private final CallerResponder<K, V> answers;
   private final Serial serial;
-  private final List<FormerWaiter<K, V>> former = new ArrayList<>();
+  private final List<FormerWaiter<K, V>> movedWaiters = new ArrayList<>();
 
   private @Nullable Holder holder;
 
@@ -61,9 +61,9 @@ final class Hedging<K, V> {
   private boolean takeoverRefused;
 
   /** The lease that a transaction takes over without waiting. */
-  private @Nullable AcquireReply toOvertake;
+  private @Nullable AcquireReply leaseToTakeOver;
 
-  private Bid bid = Bid.NONE;
+  private LeaseTerms leaseTerms = LeaseTerms.NONE;
   private int hedges;
 
   /** Whether the callers have already waited for an earlier load of the key. */
@@ -75,7 +75,7 @@ final class Hedging<K, V> {
   private @Nullable LoadNote note;
   private long runningSinceNanos;
   private int nestedLoads;
-  private @Nullable FillLease held;
+  private @Nullable FillLease ownedLease;
   private boolean overdue;
   private Environment.@Nullable Timer timer;
   private long timerNanos;
@@ -84,12 +84,12 @@ final class Hedging<K, V> {
       Flight<K, V> flight,
       FlightTable<K, V> table,
       Callers<K, V> callers,
-      Answers<K, V> answers,
+      CallerResponder<K, V> answers,
       Serial serial) {
     this.answers = answers;
     this.flight = flight;
     this.table = table;
-    this.policy = table.waiting;
+    this.policy = table.waitPolicy;
     this.engine = table.cache.engine();
     this.callers = callers;
     this.serial = serial;
@@ -97,42 +97,42 @@ final class Hedging<K, V> {
 
   /** Chooses the caller that runs the load, if it is a hedge or follows another load. */
   void chooseLeader() {
-    if (policy.isOn() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
+    if (policy.isAdaptive() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
       callers.coverAll();
-      callers.putFirst(WaitPolicy.successor(callers.covered(), hedges));
+      callers.putFirst(WaitPolicy.chooseNextLoader(callers.covered(), hedges));
     }
   }
 
   /** Returns the note for the next lease request, and the lease to take over, if any. */
-  Bid bid(LoadAttempt.@Nullable Background<K, V> background) {
-    if (toOvertake != null) {
-      long encoded = policy.note(callers.all().get(0), 0).encode();
-      bid = new Bid(encoded, toOvertake.epoch(), toOvertake.seq());
-      return bid;
+  LeaseTerms nextLeaseTerms(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
+    if (leaseToTakeOver != null) {
+      long encoded = policy.loadNoteFor(callers.all().get(0), 0).encode();
+      leaseTerms = new LeaseTerms(encoded, leaseToTakeOver.epoch(), leaseToTakeOver.seq());
+      return leaseTerms;
     }
-    if (!policy.isOn()) {
-      return Bid.NONE;
+    if (!policy.isAdaptive()) {
+      return LeaseTerms.NONE;
     }
     Holder overtaken = untilTakeover() <= 0 ? holder : null;
     hedges = overtaken != null ? overtaken.note.hedges() + 1 : hedgesWithoutLease();
     chooseLeader();
     Call<K, V> leader =
         callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
-    long encoded = policy.note(leader, hedges).encode();
-    bid =
+    long encoded = policy.loadNoteFor(leader, hedges).encode();
+    leaseTerms =
         overtaken == null
-            ? new Bid(encoded, StoredEntry.NO_EPOCH, 0)
-            : new Bid(encoded, overtaken.epoch, overtaken.seq);
-    return bid;
+            ? new LeaseTerms(encoded, StoredEntry.NO_EPOCH, 0)
+            : new LeaseTerms(encoded, overtaken.epoch, overtaken.seq);
+    return leaseTerms;
   }
 
   /**
    * Makes the next request take over a lease. Returns false if that has already been tried. The
    * holder then began after this caller, so borrowing its lease is as good as taking it over.
    */
-  boolean overtake(AcquireReply held) {
-    boolean first = toOvertake == null;
-    toOvertake = held;
+  boolean tryScheduleTakeover(AcquireReply held) {
+    boolean first = leaseToTakeOver == null;
+    leaseToTakeOver = held;
     return first;
   }
 
@@ -146,13 +146,13 @@ final class Hedging<K, V> {
 
   /** Records that another flight holds the lease, and since when its load has been running. */
   void onHeldByAnother(AcquireReply reply) {
-    if (!policy.isOn()) {
+    if (!policy.isAdaptive()) {
       return;
     }
     long now = engine.env().nanoTime();
     Holder before = holder;
     boolean same = before != null && before.epoch == reply.epoch() && before.seq == reply.seq();
-    takeoverRefused = same && (takeoverRefused || bid.epoch != StoredEntry.NO_EPOCH);
+    takeoverRefused = same && (takeoverRefused || leaseTerms.epoch != StoredEntry.NO_EPOCH);
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
       LoadNote noted = LoadNote.decode(reply.note());
@@ -162,7 +162,7 @@ final class Hedging<K, V> {
       }
       holder = new Holder(reply.epoch(), reply.seq(), noted, since);
     } else if (!same) {
-      long usual = policy.note(callers.all().get(0), 0).usualMillis();
+      long usual = policy.loadNoteFor(callers.all().get(0), 0).usualMillis();
       LoadNote guess = new LoadNote(usual, 0, Phase.WITH_CONNECTION);
       holder = new Holder(reply.epoch(), reply.seq(), guess, now);
     }
@@ -176,7 +176,7 @@ final class Hedging<K, V> {
   }
 
   /** Returns how long the lease holder's load has been running, or 0 if unknown. */
-  long holderNanos() {
+  long holderElapsedNanos() {
     return holder == null ? 0 : engine.env().nanoTime() - holder.sinceNanos;
   }
 
@@ -225,14 +225,14 @@ final class Hedging<K, V> {
     boolean leaves =
         awaited.phase() == Phase.COMMITTING && call.claimant().holdsPuts() && callers.remove(call);
     if (leaves) {
-      answers.dismiss(call, WaitPolicy.Next.ALONE, Ending.UNSTORED);
+      answers.redirect(call, WaitPolicy.NextStep.ALONE, UnstoredOutcome.UNSTORED);
     }
     return leaves;
   }
 
   /** Returns whether a caller may wait for one more load. */
   boolean mayWait(Call<K, V> call) {
-    return !policy.isOn() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
+    return !policy.isAdaptive() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
   /** Returns the time until one of the callers takes over the holder's lease. */
@@ -244,7 +244,7 @@ final class Hedging<K, V> {
 
   long untilTakeover(Call<K, V> call) {
     Holder other = holder;
-    return other == null || takeoverRefused || call.isGone()
+    return other == null || takeoverRefused || call.hasEnded()
         ? WaitPolicy.NEVER
         : WaitPolicy.hedgeDelayNanos(other.note, call.claimant().holdsConnection())
             - (engine.env().nanoTime() - other.sinceNanos);
@@ -252,10 +252,10 @@ final class Hedging<K, V> {
 
   void onGranted(AcquireReply reply) {
     holder = null;
-    if (toOvertake != null) {
+    if (leaseToTakeOver != null) {
       policy.warnings.reportExpectedLoad(callers.all().get(0));
     }
-    if (bid.epoch == StoredEntry.NO_EPOCH || reply.epoch() != bid.epoch) {
+    if (leaseTerms.epoch == StoredEntry.NO_EPOCH || reply.epoch() != leaseTerms.epoch) {
       hedges = hedgesWithoutLease();
       return;
     }
@@ -270,7 +270,7 @@ final class Hedging<K, V> {
   }
 
   void onStarted(LoadAttempt<K, V> started, @Nullable FillLease lease) {
-    if (!policy.isOn()) {
+    if (!policy.isAdaptive()) {
       return;
     }
     Call<K, V> loadingCall = requireNonNull(started.loadingCall);
@@ -278,8 +278,8 @@ final class Hedging<K, V> {
       policy.warnings.reportHedge(loadingCall);
     }
     load = started;
-    held = lease;
-    note = policy.note(loadingCall, hedges);
+    ownedLease = lease;
+    note = policy.loadNoteFor(loadingCall, hedges);
     runningSinceNanos = engine.env().nanoTime();
     updateNote(lease, note, 0);
     waiters().forEach(this::scheduleOverdueCheck);
@@ -287,14 +287,14 @@ final class Hedging<K, V> {
 
   /** Updates the {@link LoadNote} in the store if its phase or hedge count has changed. */
   private void updateNote(@Nullable FillLease lease, LoadNote actual, long minMillis) {
-    LoadNote stored = LoadNote.decode(bid.note);
+    LoadNote stored = LoadNote.decode(leaseTerms.note);
     if (lease != null
-        && bid.note != 0
+        && leaseTerms.note != 0
         && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
-      bid = new Bid(actual.encode(), StoredEntry.NO_EPOCH, 0);
+      leaseTerms = new LeaseTerms(actual.encode(), StoredEntry.NO_EPOCH, 0);
       noteUpdates =
           noteUpdates.thenCompose(
-              sent -> table.writer.note(flight.key(), lease, actual.encode(), minMillis));
+              sent -> table.writer.updateNote(flight.key(), lease, actual.encode(), minMillis));
     }
   }
 
@@ -309,7 +309,7 @@ final class Hedging<K, V> {
         && (timer == null || due - timerNanos < 0)) {
       cancelTimer();
       timerNanos = due;
-      timer = engine.schedule(() -> serial.execute(this::check), Math.max(0, nanos));
+      timer = engine.schedule(() -> serial.execute(this::checkOverdue), Math.max(0, nanos));
     }
   }
 
@@ -318,7 +318,7 @@ final class Hedging<K, V> {
     // With a lease, use the shortest delay of any waiter in the fleet, so that local waiters are
     // already watching the store when another process starts a hedge.
     boolean early =
-        held != null ? policy.expectsConnections() : waiter.claimant().holdsConnection();
+        ownedLease != null ? policy.expectsConnections() : waiter.claimant().holdsConnection();
     long patience =
         mayBeNested(waiter)
             ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoads)
@@ -337,11 +337,11 @@ final class Hedging<K, V> {
   private List<Call<K, V>> waiters() {
     Call<K, V> loadingCall = loadingCall();
     List<Call<K, V>> waiters = callers.all();
-    waiters.removeIf(call -> call == loadingCall || call.isGone());
+    waiters.removeIf(call -> call == loadingCall || call.hasEnded());
     return waiters;
   }
 
-  private void check() {
+  private void checkOverdue() {
     cancelTimer();
     if (load == null) {
       return;
@@ -359,7 +359,7 @@ final class Hedging<K, V> {
     }
     if (due.size() > nested.size()) {
       overdue = true;
-      if (held == null) {
+      if (ownedLease == null) {
         waiters().forEach(call -> call.history().setHedgesWithoutLease(hedges + 1));
       }
       moveWaitersAway(loadingCall());
@@ -370,26 +370,26 @@ final class Hedging<K, V> {
 
   /** Sends the waiters and all future callers to another flight. Only the loading caller stays. */
   void moveWaitersAway(@Nullable Call<K, V> loading) {
-    table.remove(flight.key(), flight);
+    table.stopJoins(flight.key(), flight);
     List<Call<K, V>> others = callers.all();
-    others.removeIf(call -> call == loading || call.isGone());
+    others.removeIf(call -> call == loading || call.hasEnded());
     for (Call<K, V> call : others) {
-      call.next.leaveLoad();
+      call.nextAttempt.leaveLoad();
       dismiss(call);
     }
     table.reads.startOver(others);
   }
 
   private void dismiss(Call<K, V> call) {
-    former.add(new FormerWaiter<>(call, callers.isCovered(call)));
+    movedWaiters.add(new FormerWaiter<>(call, callers.isCovered(call)));
     callers.remove(call);
     callers.endWait(call, WaitEnd.ANSWERED);
   }
 
   /** Returns whether anybody but the caller that runs the load would get its result. */
   boolean isAwaited(Call<K, V> loadingCall) {
-    return callers.all().stream().anyMatch(call -> call != loadingCall && !call.isGone())
-        || former.stream().anyMatch(each -> !each.call.isGone());
+    return callers.all().stream().anyMatch(call -> call != loadingCall && !call.hasEnded())
+        || movedWaiters.stream().anyMatch(each -> !each.call.hasEnded());
   }
 
   /**
@@ -399,8 +399,8 @@ final class Hedging<K, V> {
    */
   List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
-    for (FormerWaiter<K, V> each : former) {
-      if (!each.call.loads && (each.covered || late.test(each.call))) {
+    for (FormerWaiter<K, V> each : movedWaiters) {
+      if (!each.call.chosenToLoad && (each.covered || late.test(each.call))) {
         waiters.add(each.call);
       }
     }
@@ -409,7 +409,7 @@ final class Hedging<K, V> {
 
   /** Records a successful load's duration. The outcome is null if no fill was sent or answered. */
   void onLoaded(LoadAttempt<K, V> ended, @Nullable FillOutcome outcome) {
-    if (!policy.isOn()) {
+    if (!policy.isAdaptive()) {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
@@ -431,7 +431,7 @@ final class Hedging<K, V> {
 
   /** Adds the load to each waiter's history after its caller was interrupted or left. */
   void onLeaderLeft() {
-    FillLease lost = held;
+    FillLease lost = ownedLease;
     if (lost != null) {
       callers.all().forEach(call -> call.history().addLoad(lost.epoch, lost.seq, hedges > 0));
     } else {
@@ -444,7 +444,7 @@ final class Hedging<K, V> {
 
   void close() {
     stop();
-    former.clear();
+    movedWaiters.clear();
   }
 
   private void cancelTimer() {

@@ -45,7 +45,7 @@ final class LeaseRequests<K, V> {
   volatile @Nullable MarkerSnapshot markers;
 
   /** Whether the callers may load without waiting if the next reply finds the lease taken. */
-  volatile boolean borrows;
+  volatile boolean mayBorrowLease;
 
   private long sentNanos;
   private long leaseMillis;
@@ -58,8 +58,8 @@ final class LeaseRequests<K, V> {
   private int releasesSeen;
   private boolean contended;
 
-  /** The {@link Ending} counter when the lease was last found taken, or -1 if unknown. */
-  private long tally = -1;
+  /** The {@link UnstoredOutcome} counter when the lease was last found taken, or -1 if unknown. */
+  private long outcomeCounter = -1;
 
   LeaseRequests(FlightTable<K, V> table, StoreKey key) {
     this.table = table;
@@ -80,25 +80,25 @@ final class LeaseRequests<K, V> {
       List<Call<K, V>> calls,
       @Nullable StoredEntry early,
       boolean degraded,
-      Hedging.Bid bid,
+      Hedging.LeaseTerms bid,
       Consumer<@Nullable AcquireReply> then) {
     AcquireRequest.Mode mode =
         early == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
     StoredEntry seen = early;
     for (Call<K, V> call : calls) {
-      if (call.next.isForced()) {
+      if (call.nextAttempt.isForced()) {
         mode = AcquireRequest.Mode.FORCED;
         seen = null;
         break;
       }
-      if (call.next.unusable() != null) {
+      if (call.nextAttempt.unusable() != null) {
         mode = AcquireRequest.Mode.REPLACE_BROKEN;
-        seen = call.next.unusable();
+        seen = call.nextAttempt.unusable();
       }
     }
     String asking = owner == null ? engine.newOwner() : owner;
     owner = asking;
-    leaseMillis = table.leases.leaseMillis();
+    leaseMillis = table.leaseSizing.leaseMillis();
     sentNanos = engine.env().nanoTime();
     AcquireRequest request =
         new AcquireRequest(
@@ -114,7 +114,7 @@ final class LeaseRequests<K, V> {
             bid.note(),
             bid.epoch(),
             bid.seq());
-    gateway.ask(
+    gateway.callIfAvailable(
         table.cache.config().name(),
         "GET_OR_ACQUIRE",
         key,
@@ -126,7 +126,7 @@ final class LeaseRequests<K, V> {
           if (reply != null
               && (reply.granted()
                   || reply.status() == AcquireReply.Status.DEGRADED
-                  || (borrows && isHeld(reply)))
+                  || (mayBorrowLease && isHeld(reply)))
               && table.cache.entries().usesMarkers()) {
             readMarkers(calls, request, reply, then);
           } else {
@@ -181,13 +181,16 @@ final class LeaseRequests<K, V> {
         || reply.status() == AcquireReply.Status.STALE;
   }
 
-  /** Returns how much the {@link Ending} counter has grown. Call it before {@link #observe}. */
-  long takeTally(AcquireReply reply) {
-    long before = tally;
+  /**
+   * Returns how much the {@link UnstoredOutcome} counter has grown. Call it before {@link
+   * #recordHolder}.
+   */
+  long takeOutcomeDelta(AcquireReply reply) {
+    long before = outcomeCounter;
     // This request may have overtaken the release of this process's own failed load. Take no
     // baseline then, or that failure would be counted twice.
-    boolean overtook = before < 0 && table.writer.isTallying(key);
-    tally = isHeld(reply) && !overtook ? reply.tally() : -1;
+    boolean overtook = before < 0 && table.writer.isReportingOutcome(key);
+    outcomeCounter = isHeld(reply) && !overtook ? reply.tally() : -1;
     // The tally can shrink, because older Paddock versions reset it when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));
@@ -195,7 +198,7 @@ final class LeaseRequests<K, V> {
     return grown;
   }
 
-  void observe(AcquireReply reply) {
+  void recordHolder(AcquireReply reply) {
     // If the holder changes before its lease expires, and not by a hedge, it released the lease.
     if (reply.epoch() == holderEpoch
         && reply.seq() > holderSeq
@@ -236,7 +239,7 @@ final class LeaseRequests<K, V> {
         sentNanos,
         leaseMillis,
         FillWriter.graceMillis(leaseMillis),
-        table.cache.config().renewal() ? table.leases.firstRenewalNanos(leaseMillis) : 0);
+        table.cache.config().renewal() ? table.leaseSizing.firstRenewalNanos(leaseMillis) : 0);
   }
 
   void onHeldByAnother(AcquireReply reply) {
@@ -257,7 +260,7 @@ final class LeaseRequests<K, V> {
       return "invalidated faster than loads end";
     }
     // Adaptive waiting has its own limit, WaitPolicy.MAX_AWAITED_LOADS.
-    return releasesSeen >= MAX_RELEASES && !table.waiting.isOn()
+    return releasesSeen >= MAX_RELEASES && !table.waitPolicy.isAdaptive()
         ? "two loads in other processes stored nothing"
         : null;
   }
@@ -274,6 +277,6 @@ final class LeaseRequests<K, V> {
   void reset() {
     owner = null;
     releasesSeen = 0;
-    tally = -1;
+    outcomeCounter = -1;
   }
 }

@@ -118,7 +118,7 @@ final class LeaseSizing {
     } finally {
       lock.unlock();
     }
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(
           new CacheEvent.LeaseTooShort(
               cache, key.toString(), Duration.ofMillis(lengthMillis), fraction));

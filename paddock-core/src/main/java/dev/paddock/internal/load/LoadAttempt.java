@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoadAttempt<K, V> {
   /** A loader to run for a call that no longer waits for it. */
-  record Background<K, V>(Call<K, V> call, Loader<K, V> loader) {
-    static <K, V> Background<K, V> of(Call<K, V> call) {
-      return new Background<>(call, requireNonNull(call.backgroundLoader()));
+  record BackgroundLoad<K, V>(Call<K, V> call, Loader<K, V> loader) {
+    static <K, V> BackgroundLoad<K, V> of(Call<K, V> call) {
+      return new BackgroundLoad<>(call, requireNonNull(call.backgroundLoader()));
     }
 
     boolean isBatch() {
@@ -59,15 +59,15 @@ final class LoadAttempt<K, V> {
 
   final long startNanos;
   private final long startMillis;
-  private final AtomicLong stamp;
+  private final AtomicLong changeStamp;
   private final CacheParts<K, V> cache;
   private final StoreKey key;
 
   /** The lease that this load owns; null if it has none or has borrowed one. */
   private final @Nullable FillLease lease;
 
-  private final @Nullable StoredEntry replaced;
-  final StoreCondition store;
+  private final @Nullable StoredEntry oldEntry;
+  final StoreCondition storeCondition;
   final @Nullable MarkerSnapshot markers;
 
   /** Whether the result may be offered to the store. */
@@ -83,7 +83,7 @@ final class LoadAttempt<K, V> {
   final CompletableFuture<@Nullable FillOutcome> settled = new CompletableFuture<>();
 
   /** Whether its flight has left the table, so that a clear no longer finds it. */
-  volatile boolean forgotten;
+  volatile boolean unregistered;
 
   /** Whether this process has changed the key since the load began. */
   volatile boolean detached;
@@ -118,10 +118,10 @@ final class LoadAttempt<K, V> {
     this.storable = current.isPresent();
     FillLease held = current.get();
     this.reason = held == null ? AcquireReply.Reason.USUAL : held.reason;
-    this.store = startState.store();
-    this.replaced = startState.replaced();
+    this.storeCondition = startState.store();
+    this.oldEntry = startState.replaced();
     this.markers = startState.markers();
-    this.stamp = new AtomicLong(cache.local().stamp(key));
+    this.changeStamp = new AtomicLong(cache.local().stamp(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
     if (reason == AcquireReply.Reason.CONFIRMATION && lease != null) {
@@ -137,9 +137,9 @@ final class LoadAttempt<K, V> {
    * @param onLeaderLeft runs if the leader leaves before its loader starts
    * @return false if nobody can load
    */
-  boolean handOver(
+  boolean dispatch(
       List<Call<K, V>> callers,
-      @Nullable Background<K, V> background,
+      @Nullable BackgroundLoad<K, V> background,
       Runnable onEnd,
       Runnable onLeaderLeft) {
     for (Call<K, V> call : callers) {
@@ -181,7 +181,7 @@ final class LoadAttempt<K, V> {
   private LoadRun<K, V> prepare(
       Call<K, V> call, Loader<K, V> loader, boolean leads, Runnable onEnd) {
     loadingCall = call;
-    call.loads = true;
+    call.chosenToLoad = true;
     leader = leads ? call : null;
     run =
         new LoadRun<>(
@@ -190,7 +190,7 @@ final class LoadAttempt<K, V> {
             loader,
             lease,
             cache,
-            () -> replaced == null ? null : cache.policy().decodeStale(key, startNanos, replaced),
+            () -> oldEntry == null ? null : cache.policy().decodeStale(key, startNanos, oldEntry),
             ended -> {
               if (ended.failure() == null) {
                 if (leads) {
@@ -258,7 +258,7 @@ final class LoadAttempt<K, V> {
 
   /** Returns whether callers could still use the old value when the lease was granted. */
   boolean isRefresh() {
-    return replaced != null;
+    return oldEntry != null;
   }
 
   long elapsedNanos() {
@@ -285,12 +285,12 @@ final class LoadAttempt<K, V> {
 
   /** Returns whether this process knows of no invalidation since the load began. */
   boolean isCurrent() {
-    return !forgotten && stamp.get() == cache.local().stamp(key);
+    return !unregistered && changeStamp.get() == cache.local().stamp(key);
   }
 
   /** Keeps the loader's own write to the key from counting as an invalidation. */
   void ignoreOneChange() {
-    stamp.incrementAndGet();
+    changeStamp.incrementAndGet();
   }
 
   /**
@@ -298,10 +298,12 @@ final class LoadAttempt<K, V> {
    * confirming that it is current. That holds if the call began before the load, or if both run
    * without the store, where callers would otherwise wait for one load after another.
    */
-  boolean needsNoProof(Call<K, V> call) {
+  boolean mayShareUnconfirmed(Call<K, V> call) {
     return call.startNanos - startNanos < 0
-        || call.next.isInProcess()
-        || (store == StoreCondition.FAILED && call.next.hasStoreFailed() && isCurrent());
+        || call.nextAttempt.isInProcess()
+        || (storeCondition == StoreCondition.FAILED
+            && call.nextAttempt.hasStoreFailed()
+            && isCurrent());
   }
 
   /** Returns whether tag invalidations allow callers that arrived during the load to share it. */
@@ -338,14 +340,14 @@ final class LoadAttempt<K, V> {
     boolean inherit =
         (call.refresh && call.options.tags().isEmpty())
             || (run().isUnchanged() && run().tags().isEmpty());
-    return cache.entries().tags(run().tags(), call.options.tags(), replaced, inherit);
+    return cache.entries().tags(run().tags(), call.options.tags(), oldEntry, inherit);
   }
 
   /** Returns the write for the load's result, or null if there is nothing to write. */
   @Nullable FillRequest fillRequest(FillLease held) {
     if (!isCacheable()) {
       boolean obsolete = !run().isSkipped() || !cache.config().shareUncachedResults();
-      return replaced != null && obsolete
+      return oldEntry != null && obsolete
           ? request(held, cache.coder().encode(null), EntryFactory.EXPIRED)
           : null;
     }
@@ -373,7 +375,7 @@ final class LoadAttempt<K, V> {
   CompletableFuture<@Nullable ReadReply> readAgain() {
     CompletableFuture<@Nullable ReadReply> read = new CompletableFuture<>();
     Gateway gateway = cache.engine().gateway();
-    gateway.ask(
+    gateway.callIfAvailable(
         cache.config().name(),
         "GET",
         key,
@@ -385,15 +387,15 @@ final class LoadAttempt<K, V> {
 
   void keepForOutage() {
     if (isCacheable()) {
-      cache.local().keepForOutage(key, stamp.get(), result(), ttl().softMillis());
+      cache.local().keepForOutage(key, changeStamp.get(), result(), ttl().softMillis());
     } else if (!run().isSkipped()) {
-      cache.local().replaced(key);
+      cache.local().dropLocalCopies(key);
     }
   }
 
   void keepFailure(Throwable failure, Duration backoff) {
     if (!backoff.isZero()) {
-      cache.local().keepFailure(key, stamp.get(), failure, backoff.toNanos());
+      cache.local().keepFailure(key, changeStamp.get(), failure, backoff.toNanos());
     }
   }
 }

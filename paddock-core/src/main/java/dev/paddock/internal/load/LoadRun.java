@@ -80,20 +80,22 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   /** Runs the loader and records its result or failure. Only an {@link Error} is rethrown. */
   void run(CallerContext context) {
-    if (permits != null && !permits.enter(loader)) {
+    if (permits != null && !permits.tryTakePermit(loader)) {
       giveUp();
     } else if (loader instanceof BulkLoad) {
       // Only joins a batch, which sets up the context when it runs.
       load();
     } else {
       context.run(
-          () -> LoadStack.run(cache.space(), List.of(storeKey), false, scope(), this::load),
+          () ->
+              LoadStack.run(
+                  cache.space(), List.of(storeKey), false, borrowablePermits(), this::load),
           error -> end(null, error));
     }
   }
 
-  List<Permit> scope() {
-    return permits == null ? callerPermits : permits.scope();
+  List<Permit> borrowablePermits() {
+    return permits == null ? callerPermits : permits.borrowablePermits();
   }
 
   private void load() {
@@ -115,7 +117,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
                 end(null, Completions.unwrapAll(error));
               }
             });
-      } else if (loader instanceof ClaimCall.Handover) {
+      } else if (loader instanceof ClaimCall.GrantingLoader) {
         loader.load(key, this);
       } else {
         end(loader.load(key, this), null);
@@ -193,7 +195,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   static boolean isAsynchronous(Loader<?, ?> loader) {
     return loader instanceof AsyncLoader
-        || (loader instanceof ClaimCall.Handover<?, ?> handover && !handover.blocking());
+        || (loader instanceof ClaimCall.GrantingLoader<?, ?> handover && !handover.blocking());
   }
 
   StoreKey storeKey() {
@@ -264,8 +266,8 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public void serveStaleFor(Duration duration) {
-    Limits.window(duration, "serveStaleFor");
-    Duration staleLimit = EntryPolicy.kept(cache.config());
+    Limits.checkUpToTenYears(duration, "serveStaleFor");
+    Duration staleLimit = EntryPolicy.staleRetention(cache.config());
     if (duration.compareTo(staleLimit) > 0) {
       throw new IllegalArgumentException(
           "serveStaleFor of one value can only be shorter than the cache's, which is "
@@ -291,7 +293,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public void coolDown(Duration duration) {
-    coolDown = Limits.pause(duration, "coolDown");
+    coolDown = Limits.checkUpToOneDay(duration, "coolDown");
   }
 
   @Override
@@ -300,7 +302,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
       throw new IllegalStateException(
           "the cache of " + storeKey + " was built without tags: set tagLag to use them");
     }
-    tags.updateAndGet(before -> Limits.tags(before, names));
+    tags.updateAndGet(before -> Limits.mergeTags(before, names));
   }
 
   @Override

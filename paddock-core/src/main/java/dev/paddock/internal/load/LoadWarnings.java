@@ -9,7 +9,7 @@ import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.internal.Wording;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
-import dev.paddock.internal.load.RecentEndings.FailureTypes;
+import dev.paddock.internal.load.RecentUnstoredLoads.FailureTypes;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class LoadWarnings {
 
   private final CacheParts<?, ?> cache;
   private final Wording wording;
-  private final RecentEndings recent;
+  private final RecentUnstoredLoads recent;
 
   // Needs no eviction, because an application has a fixed number of methods.
   private final Map<List<Object>, Long> lastLoggedNanos = new ConcurrentHashMap<>();
@@ -45,13 +45,13 @@ public final class LoadWarnings {
   private volatile Supplier<String> limitSetting =
       () -> ".loadLimit(\"source\", " + Coordinator.OVERLOAD_PERMITS + ")";
 
-  LoadWarnings(CacheParts<?, ?> cache, RecentEndings recent) {
+  LoadWarnings(CacheParts<?, ?> cache, RecentUnstoredLoads recent) {
     this.cache = cache;
     this.wording = cache.wording();
     this.recent = recent;
   }
 
-  void recommend(Supplier<String> setting) {
+  void setSuggestedLimitSetting(Supplier<String> setting) {
     limitSetting = setting;
   }
 
@@ -69,7 +69,8 @@ public final class LoadWarnings {
             "a load took longer than usual, so a waiter runs %s beside it (a hedged load). Look for"
                 + " a slow source, an exhausted connection pool, a lock that waiters hold, or a long"
                 + " transaction that defers the put."
-                + wording.remedy(" Waiters keep their threads, for as long as maxWait allows."));
+                + wording.rewordIfApplicable(
+                    " Waiters keep their threads, for as long as maxWait allows."));
   }
 
   void reportBypass(Call<?, ?> call) {
@@ -92,8 +93,8 @@ public final class LoadWarnings {
   private String describe(FailureTypes failure) {
     return String.join(", caused by ", failure.names())
         + "."
-        + (failure.listable()
-            ? wording.remedy(
+        + (failure.configurableAsOverload()
+            ? wording.rewordIfApplicable(
                 " If that means an overloaded source, add the type to overloadExceptions.")
             : "");
   }
@@ -143,13 +144,13 @@ public final class LoadWarnings {
   private String limitAdvice(String whyALimit) {
     if (cache.config().loadLimit() != null) {
       return wording.reword(" If the source does not recover, lower " + Wording.PERMITS + ".")
-          + wording.remedy(
+          + wording.rewordIfApplicable(
               " Callers keep their threads while they wait for a permit, so keep"
                   + " maxQueuedLoads small.");
     }
     return whyALimit
         + " Add a load limit, and fit it to what the source can run concurrently. "
-        + Coordinator.LIMIT_PRICE
+        + Coordinator.LOAD_LIMIT_CAVEAT
         + "\n"
         + limitSetting.get();
   }
@@ -159,7 +160,7 @@ public final class LoadWarnings {
   }
 
   private void emit(CacheEvent event) {
-    if (cache.engine().events().on()) {
+    if (cache.engine().events().hasListeners()) {
       cache.engine().events().emit(event);
     }
   }

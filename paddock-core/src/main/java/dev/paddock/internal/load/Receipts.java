@@ -28,16 +28,16 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 final class Receipts {
   /** How many receipts of loads without waiters may exist at a time. */
-  private static final int BUDGET = 1_000;
+  private static final int MAX_UNCONTENDED_RECEIPTS = 1_000;
 
   /** A receipt expires this long before its value, so an expiry never looks like a delete. */
-  private static final long LEAD_MILLIS = 100;
+  private static final long EXPIRY_MARGIN_MILLIS = 100;
 
   private static final long MAX_LIFETIME_MILLIS = TimeUnit.DAYS.toMillis(30);
 
   private final EngineContext engine;
   private final ConfirmLoads setting;
-  private final Doubts doubts;
+  private final KeysInDoubt keysInDoubt;
   private final long startNanos;
 
   /** The expiry of each receipt that counts towards the cap, relative to {@link #startNanos}. */
@@ -45,12 +45,13 @@ final class Receipts {
 
   private final AtomicInteger nextSlot = new AtomicInteger();
 
-  Receipts(CacheParts<?, ?> cache, Doubts doubts) {
-    this.doubts = doubts;
+  Receipts(CacheParts<?, ?> cache, KeysInDoubt keysInDoubt) {
+    this.keysInDoubt = keysInDoubt;
     this.engine = cache.engine();
     this.setting = RawValues.confirmLoads(cache.config());
     this.startNanos = engine.env().nanoTime();
-    this.expiries = new AtomicLongArray(setting == ConfirmLoads.AUTO ? BUDGET : 0);
+    this.expiries =
+        new AtomicLongArray(setting == ConfirmLoads.AUTO ? MAX_UNCONTENDED_RECEIPTS : 0);
   }
 
   /**
@@ -82,10 +83,10 @@ final class Receipts {
 
   /** Returns whether waiters must reload, because an unseen delete may have raced this load. */
   private boolean needsConfirmation(LoadAttempt<?, ?> load) {
-    return load.flight.mode == FlightMode.OWN
+    return load.flight.mode == FlightMode.IN_DOUBT
         || load.reason == Reason.UNSEEN_DELETE
         || (load.reason == Reason.USUAL
-            && doubts.isInDoubt(load.flight.key())
+            && keysInDoubt.isInDoubt(load.flight.key())
             && !load.isRefresh());
   }
 
@@ -95,12 +96,12 @@ final class Receipts {
         setting == ConfirmLoads.ALWAYS
             ? 2 * (HolderWatch.MAX_POLL_NANOS / 1_000_000L + engine.gateway().timeoutMillis())
             : MAX_LIFETIME_MILLIS;
-    return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - LEAD_MILLIS);
+    return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - EXPIRY_MARGIN_MILLIS);
   }
 
   /** Reserves room for the receipt of a load without waiters; false if the next slot is in use. */
   private boolean tryTakeSlot(long millis) {
-    int slot = nextSlot.getAndUpdate(last -> (last + 1) % BUDGET);
+    int slot = nextSlot.getAndUpdate(last -> (last + 1) % MAX_UNCONTENDED_RECEIPTS);
     long now = engine.env().nanoTime() - startNanos;
     long expiry = expiries.get(slot);
     return expiry <= now && expiries.compareAndSet(slot, expiry, now + millis * 1_000_000L);

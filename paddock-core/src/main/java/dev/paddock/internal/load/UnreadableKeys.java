@@ -13,26 +13,26 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Callers share the first load that replaces such a value, which may just predate a deployment.
  * If the key is still unreadable soon afterwards, waiting is useless, so they run their own
- * methods. These keys need their own {@link RecentEndings}, because a hit or a fill must not end
- * this bypass. Thread-safe.
+ * methods. These keys need their own {@link RecentUnstoredLoads}, because a hit or a fill must not
+ * end this bypass. Thread-safe.
  */
 public final class UnreadableKeys {
-  private final RecentEndings replaced;
+  private final RecentUnstoredLoads replaced;
   private final boolean adaptiveWaiting;
 
   public UnreadableKeys(CacheParts<?, ?> cache) {
-    this.replaced = new RecentEndings(cache.engine().env());
+    this.replaced = new RecentUnstoredLoads(cache.engine().env());
     this.adaptiveWaiting = cache.config().adaptiveWaiting();
   }
 
   /** Returns whether a caller that could not read this key should load without waiting. */
   public boolean isBypassed(StoreKey key) {
-    return adaptiveWaiting && replaced.onCall(key) == RecentEndings.State.BYPASSED;
+    return adaptiveWaiting && replaced.onCall(key) == RecentUnstoredLoads.State.BYPASSED;
   }
 
   /** Records that a load in any process has produced a replacement for an unreadable value. */
   public void onReplaced(StoreKey key, long loadNanos) {
-    replaced.onEnded(key, Ending.UNSTORED, loadNanos, false, false);
+    replaced.onEnded(key, UnstoredOutcome.UNSTORED, loadNanos, false, false);
   }
 
   /** Returns an observer that calls {@link #onReplaced} for the caller's own load. */

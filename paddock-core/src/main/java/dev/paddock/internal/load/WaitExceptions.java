@@ -134,16 +134,16 @@ final class WaitExceptions {
     Wording process = cache.engine().wording();
     Set<String> limits = new LinkedHashSet<>();
     if (config.loadLimit() != null) {
-      limits.add(wording.remedy(Wording.PERMITS));
+      limits.add(wording.rewordIfApplicable(Wording.PERMITS));
     }
     if (config.maxConcurrentLoads() != LoadGate.NO_LIMIT) {
-      limits.add(wording.remedy("maxConcurrentLoads"));
+      limits.add(wording.rewordIfApplicable("maxConcurrentLoads"));
     }
     if (hasProcessLimit) {
-      limits.add(process.remedy("maxConcurrentLoads"));
+      limits.add(process.rewordIfApplicable("maxConcurrentLoads"));
     }
     if (queueFull) {
-      limits.add(wording.remedy("maxQueuedLoads"));
+      limits.add(wording.rewordIfApplicable("maxQueuedLoads"));
     }
     limits.remove("");
     return " Try again later"
@@ -155,7 +155,7 @@ final class WaitExceptions {
   }
 
   private String fallbackAdvice() {
-    return wording.remedy(" To serve a stale value instead, set failSafeFor.")
-        + wording.remedy(" To return a default, use Otherwise.fallback.");
+    return wording.rewordIfApplicable(" To serve a stale value instead, set failSafeFor.")
+        + wording.rewordIfApplicable(" To return a default, use Otherwise.fallback.");
   }
 }

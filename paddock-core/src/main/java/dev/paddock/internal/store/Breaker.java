@@ -133,14 +133,14 @@ final class Breaker {
     return shard != null && shard.isOpen() ? shard.clientTimeout : null;
   }
 
-  void onCallerSurvived(ClientShard id, String cache) {
+  void onReadErrorIgnored(ClientShard id, String cache) {
     Shard shard = failingShards.get(id);
     if (shard != null) {
       shard.cachesThatIgnoreErrors.add(cache);
     }
   }
 
-  boolean callersSurvive(ClientShard id, String cache) {
+  boolean callersIgnoreReadErrors(ClientShard id, String cache) {
     Shard shard = failingShards.get(id);
     return shard != null && shard.cachesThatIgnoreErrors.contains(cache);
   }
@@ -250,7 +250,7 @@ final class Breaker {
   }
 
   private void emitChange(String cache, StoreKey key, boolean nowOpen) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.BreakerChanged(cache, key.toString(), nowOpen));
     }
   }

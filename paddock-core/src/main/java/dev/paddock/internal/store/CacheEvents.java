@@ -29,49 +29,49 @@ public final class CacheEvents {
   public void hit(StoreKey key, boolean negative) {
     problems.resolve(cache, Kind.VALUES_UNREADABLE, key);
     problems.resolve(cache, Kind.OVERLOADED, key);
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Hit(cache, key.toString(), negative));
     }
   }
 
   public void nearHit(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.NearHit(cache, key.toString()));
     }
   }
 
   public void miss(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Miss(cache, key.toString()));
     }
   }
 
   public void loadAvoided(StoreKey key, boolean waited) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LoadAvoided(cache, key.toString(), waited));
     }
   }
 
   public void refreshed(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Refreshed(cache, key.toString()));
     }
   }
 
   public void outdated(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Outdated(cache, key.toString()));
     }
   }
 
   public void outageServed(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.OutageServed(cache, key.toString()));
     }
   }
 
   public void staleServed(StoreKey key, Duration age, boolean afterMiss) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.StaleServed(cache, key.toString(), age, afterMiss));
     }
   }
@@ -79,31 +79,31 @@ public final class CacheEvents {
   public void unreadable(StoreKey key, String reason) {
     problems.report(
         cache, Kind.VALUES_UNREADABLE, key, "a stored value is unreadable: " + reason, null);
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Unreadable(cache, key.toString(), reason));
     }
   }
 
   public void degraded(StoreKey key, CacheEvent.Degraded.How how) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Degraded(cache, key.toString(), how));
     }
   }
 
   public void notStored(StoreKey key, String reason) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.NotStored(cache, key.toString(), reason));
     }
   }
 
   public void leaseGranted(StoreKey key, long epoch, long seq, boolean degraded) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LeaseGranted(cache, key.toString(), epoch, seq, degraded));
     }
   }
 
   public void leaseContended(StoreKey key, Duration left) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LeaseContended(cache, key.toString(), left));
     }
   }
@@ -124,19 +124,19 @@ public final class CacheEvents {
         key,
         "a load was rejected because too many are running and queued",
         null);
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LoadRefused(cache, key.toString()));
     }
   }
 
   public void loadStarted(StoreKey key, boolean leased) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LoadStarted(cache, key.toString(), leased));
     }
   }
 
   public void confirming(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(
           new CacheEvent.ExtraLoad(cache, key.toString(), CacheEvent.ExtraLoad.Cause.CONFIRMING));
     }
@@ -147,7 +147,7 @@ public final class CacheEvents {
       problems.resolve(cache, Kind.REFRESH_FAILING, key);
       problems.resolve(cache, Kind.OVERLOADED, key);
     }
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.LoadEnded(cache, key.toString(), duration, end));
     }
   }
@@ -156,25 +156,25 @@ public final class CacheEvents {
     if (outcome == FillOutcome.STORED) {
       problems.resolve(cache, Kind.VALUES_NOT_STORED, key);
     }
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.FillEnded(cache, key.toString(), outcome));
     }
   }
 
   public void invalidated(StoreKey key, boolean hard) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.Invalidated(cache, key.toString(), hard));
     }
   }
 
   public void tagInvalidated(StoreKey key, @Nullable String tag) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.TagInvalidated(cache, key.toString(), tag));
     }
   }
 
   public void markerLost(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.MarkerLost(cache, key.toString()));
     }
   }
@@ -185,13 +185,13 @@ public final class CacheEvents {
 
   public void invalidationQueued(StoreKey key, String cause) {
     problems.report(cache, Kind.INVALIDATIONS_QUEUED, this, cause, null);
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.InvalidationQueued(cache, key.toString()));
     }
   }
 
   public void invalidationReplayed(StoreKey key) {
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.InvalidationReplayed(cache, key.toString()));
     }
   }
@@ -207,7 +207,7 @@ public final class CacheEvents {
                 : "invalidations were dropped. This process reloads their keys, but others may serve the"
                     + " old values until then or until they expire"),
         null);
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.InvalidationOverflow(cache, key.toString(), cleared));
     }
   }

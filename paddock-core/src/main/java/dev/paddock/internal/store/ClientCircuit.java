@@ -33,13 +33,13 @@ public final class ClientCircuit implements Circuit {
   }
 
   @Override
-  public void onCallerSurvived() {
-    breaker.onCallerSurvived(shard, cache);
+  public void onReadErrorIgnored() {
+    breaker.onReadErrorIgnored(shard, cache);
   }
 
   @Override
-  public boolean callersSurvive() {
-    return breaker.callersSurvive(shard, cache);
+  public boolean callersIgnoreReadErrors() {
+    return breaker.callersIgnoreReadErrors(shard, cache);
   }
 
   @Override

@@ -43,7 +43,7 @@ public final class EngineContext {
         env,
         store,
         options,
-        Wording.ofBuild(),
+        Wording.current(),
         Events.ofCaches(listeners),
         new Problems(env),
         new AtomicBoolean(),
@@ -80,7 +80,7 @@ public final class EngineContext {
   }
 
   /** Returns a context for another store, with the same environment, listeners and lifecycle. */
-  public EngineContext on(FillStore store) {
+  public EngineContext withStore(FillStore store) {
     return new EngineContext(env, store, options, wording, events, problems, closed, stopped);
   }
 

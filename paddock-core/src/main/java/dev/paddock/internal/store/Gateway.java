@@ -96,7 +96,7 @@ public final class Gateway {
    * Sends a command that the caller can do without, such as a read. If the circuit breaker is open,
    * the command fails immediately without being sent.
    */
-  public <T> void ask(
+  public <T> void callIfAvailable(
       String cache,
       String operation,
       StoreKey key,
@@ -150,14 +150,14 @@ public final class Gateway {
    * Waits for one key of a {@link #readAll}. A server is silent while it builds a large reply, so
    * larger batches get more time.
    */
-  public void askInBatch(
+  public void awaitBatchRead(
       String cache,
       StoreKey key,
       int batchSize,
       Supplier<CompletionStage<ReadReply>> reply,
       StoreCallback<ReadReply> answer) {
     if (breaker.isOpen(key)) {
-      ask(cache, "MGET", key, reply, answer, null);
+      callIfAvailable(cache, "MGET", key, reply, answer, null);
       return;
     }
     Command<ReadReply> command = new Command<>(cache, "MGET", key, answer, null);
@@ -213,8 +213,8 @@ public final class Gateway {
             });
   }
 
-  /** Makes {@link #ask} and bulk reads replay a key's queued invalidation first. */
-  public void guard(String cache, PendingInvalidations pending) {
+  /** Makes {@link #callIfAvailable} and bulk reads replay a key's queued invalidation first. */
+  public void registerReplayQueue(String cache, PendingInvalidations pending) {
     replayQueues.putIfAbsent(cache, pending);
   }
 
@@ -224,7 +224,7 @@ public final class Gateway {
     return pending == null || !pending.hasKey(key) ? send : () -> pending.afterReplay(key, send);
   }
 
-  boolean isOpen(StoreKey key) {
+  boolean isCircuitOpen(StoreKey key) {
     return breaker.isOpen(key);
   }
 
@@ -343,7 +343,7 @@ public final class Gateway {
       health.failed(cache, operation, key, error, timedOut);
     }
     failedNanos = env.nanoTime();
-    if (events.on()) {
+    if (events.hasListeners()) {
       events.emit(new CacheEvent.StoreFailed(cache, key.toString(), operation, error));
     }
     if (answer != null) {

@@ -88,7 +88,8 @@ public final class PendingInvalidations {
 
   /** Checks the shards of the tag's marker and the cache's log, since both must be written. */
   private boolean isUnreachable(Target tag) {
-    return gateway.isOpen(tag.key) || gateway.isOpen(BarrierRequest.keyOf(space, null));
+    return gateway.isCircuitOpen(tag.key)
+        || gateway.isCircuitOpen(BarrierRequest.keyOf(space, null));
   }
 
   private void replay(List<Target> targets, Consumer<@Nullable StoreException> then) {

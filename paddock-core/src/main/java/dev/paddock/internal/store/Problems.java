@@ -115,7 +115,7 @@ public final class Problems {
         + ". "
         + switch (id.kind) {
           case STORE_UNAVAILABLE ->
-              wording.outage()
+              wording.outageDescription()
                   + " Check that Redis is reachable and that the ACL allows the cache's keys.";
           case WRITES_REJECTED ->
               "Paddock cannot coordinate loads, and values may not be stored. Check that Redis is a"
@@ -131,12 +131,12 @@ public final class Problems {
                   + " connections, and allows pub/sub on the pdk:* channels.";
           case VALUES_UNREADABLE ->
               "Such values are reloaded. Check that all processes store the same types in the same format."
-                  + wording.remedy(" They need the same schemaVersion.")
-                  + wording.remedy(" Check that the codec reads what it writes.");
+                  + wording.rewordIfApplicable(" They need the same schemaVersion.")
+                  + wording.rewordIfApplicable(" Check that the codec reads what it writes.");
           case VALUES_NOT_STORED ->
               "Such values are loaded on every read. Check "
-                  + wording.remedy("the codec, ")
-                  + wording.remedy("maxValueBytes, ")
+                  + wording.rewordIfApplicable("the codec, ")
+                  + wording.rewordIfApplicable("maxValueBytes, ")
                   + "the values and the rate of invalidations.";
           case LOAD_LIMIT_DEGRADED ->
               "The source may see more or fewer loads than configured. Check that Redis is reachable,"
@@ -147,9 +147,10 @@ public final class Problems {
           case INVALIDATIONS_QUEUED ->
               "Other processes may serve the old values until Redis accepts them.";
           case INVALIDATIONS_OVERFLOWED ->
-              wording.remedy("Raise maxQueuedInvalidations. ")
+              wording.rewordIfApplicable("Raise maxQueuedInvalidations. ")
                   + "Check why Redis rejects writes."
-                  + wording.remedy(" To lose no invalidation, use the transactional outbox.");
+                  + wording.rewordIfApplicable(
+                      " To lose no invalidation, use the transactional outbox.");
         };
   }
 }

@@ -29,7 +29,7 @@ final class OwnershipTest {
         Flight.class,
         Acquisition.class,
         LoadSupervisor.class,
-        Settlement.class,
+        LoadCompletion.class,
         CurrentLease.class,
         NextAttempt.class,
         WaitHistory.class
@@ -62,7 +62,7 @@ final class OwnershipTest {
   void otherStages_doNotReachTheSupervisor() {
     noClasses()
         .that()
-        .belongToAnyOf(Acquisition.class, Settlement.class)
+        .belongToAnyOf(Acquisition.class, LoadCompletion.class)
         .should()
         .accessClassesThat()
         .belongToAnyOf(LoadSupervisor.class, LoadPermits.class)

@@ -44,29 +44,30 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
    * @param custom the payload of a custom row
    * @param writer the id of the thread that has committed the row, or {@link #RELAY}
    */
-  CompletionStage<?> announce(Invalidation invalidation, byte @Nullable [] custom, long writer);
+  CompletionStage<?> logChange(Invalidation invalidation, byte @Nullable [] custom, long writer);
 
   /**
    * Returns a payload to pass to {@link #deliver} instead of sending the row, or null to send the
    * row. It lets a transaction keep its own puts, so only the committing thread calls it, never a
    * relay.
    */
-  default byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
+  default byte @Nullable [] replacementPayload(
+      Invalidation invalidation, byte @Nullable [] custom) {
     return null;
   }
 
   /** Returns whether this thread's transaction put values after a clear. A relay evicts those. */
-  default boolean hasRefilled() {
+  default boolean hasPutsAfterClear() {
     return false;
   }
 
-  /** Like {@link #send}, but called right after Redis has confirmed {@link #announce}. */
-  default CompletionStage<?> sendAnnounced(Invalidation invalidation) {
+  /** Like {@link #send}, but called right after Redis has confirmed {@link #logChange}. */
+  default CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
     return send(invalidation);
   }
 
   /** Delivers a batch and counts its confirmed rows. A stopped route leaves them in the table. */
-  default CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
+  default CompletableFuture<Integer> runUnlessStopped(Supplier<CompletableFuture<Integer>> batch) {
     return batch.get();
   }
 

@@ -73,7 +73,7 @@ final class ApplicationConnections extends Connections {
       connection.setSoTimeout(
           (int) Math.min(Integer.MAX_VALUE, commandMillis * (1L + progress.extraTimeouts())));
       Object reply = super.read(connection);
-      progress.advanced();
+      progress.recordProgress();
       return reply;
     } finally {
       responsive = !connection.isBroken();

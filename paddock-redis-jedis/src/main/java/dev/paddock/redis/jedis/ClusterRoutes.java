@@ -67,7 +67,7 @@ final class ClusterRoutes implements Routes {
               seed, context.withStartupTimeouts(target.config(), target.hosts().size()))) {
         check = JedisStore.check(connection, failures);
         if (check.version() != null && !check.cluster()) {
-          throw failures.noCluster();
+          throw failures.notACluster();
         }
         readSlots(seed, connection);
         break;
@@ -77,7 +77,7 @@ final class ClusterRoutes implements Routes {
       }
     }
     if (check == null) {
-      throw failed == null ? failures.noCluster() : failed;
+      throw failed == null ? failures.notACluster() : failed;
     }
     this.sharded = check.isVersion7();
     this.topologyRefresh =
@@ -181,7 +181,7 @@ final class ClusterRoutes implements Routes {
   }
 
   @Override
-  public Node redirected(Node from, String host, int port) {
+  public Node redirectTarget(Node from, String host, int port) {
     return node(new HostAndPort(host.isEmpty() ? from.address().getHost() : host, port));
   }
 

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
-import dev.paddock.redis.internal.Progress;
+import dev.paddock.redis.internal.SilenceTracker;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +19,11 @@ abstract class Connections {
   /** Counts the commands in this server's pipelines. */
   final AtomicInteger pending = new AtomicInteger();
 
-  final Progress progress;
+  final SilenceTracker progress;
 
   Connections(StoreContext context) {
     this.progress =
-        new Progress(
+        new SilenceTracker(
             context.environment(), context.options().commandTimeout().toNanos(), pending::get);
   }
 

@@ -127,7 +127,10 @@ public final class JedisStore implements StoreFactory {
     long start = environment.nanoTime();
     JedisTransport transport = transport(environment, options);
     return opener.openOrClose(
-        transport, toString(), environment, StoreOpener.remaining(environment, start, options));
+        transport,
+        toString(),
+        environment,
+        StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
   /** Connects and checks the version. */
@@ -202,7 +205,7 @@ public final class JedisStore implements StoreFactory {
     if (client != null) {
       try (Connection probe = client.getResource()) {
         if (check(probe, failures).cluster()) {
-          throw failures.cluster(
+          throw failures.unexpectedCluster(
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
       }

@@ -184,7 +184,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   /** Returns the number of commands that await a reply. */
   int pendingCount() {
-    return routes.nodes().stream().mapToInt(Node::pending).sum() + router.backingOff();
+    return routes.nodes().stream().mapToInt(Node::pending).sum() + router.backingOffCount();
   }
 
   @Override

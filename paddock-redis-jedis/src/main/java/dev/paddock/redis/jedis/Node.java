@@ -169,7 +169,7 @@ final class Node {
       boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
       failingSince.compareAndSet(UP, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
-      throw notSentException(why, secrets.causeOrNull(e));
+      throw notSentException(why, secrets.unlessItContainsPassword(e));
     } finally {
       if (probe) {
         probing.set(false);
@@ -186,7 +186,7 @@ final class Node {
 
   /** Replaces the connections if an error reply calls for it, once all replies have been read. */
   void onErrorReply(Connection connection, JedisDataException error) {
-    if (ConnectionPolicy.callsForReconnect(String.valueOf(error.getMessage()))
+    if (ConnectionPolicy.requiresReconnect(String.valueOf(error.getMessage()))
         && policy.tryReconnect()) {
       connection.setBroken();
       mustResubscribe = true;
@@ -215,7 +215,7 @@ final class Node {
             + name()
             + ", the command may have been executed: "
             + secrets.summary(rootCause(cause)),
-        secrets.causeOrNull(cause),
+        secrets.unlessItContainsPassword(cause),
         true);
   }
 

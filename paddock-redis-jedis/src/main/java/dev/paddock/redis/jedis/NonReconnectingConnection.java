@@ -6,7 +6,7 @@ package dev.paddock.redis.jedis;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.redis.internal.Progress;
+import dev.paddock.redis.internal.SilenceTracker;
 import java.io.IOException;
 import java.net.Socket;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class NonReconnectingConnection extends Connection {
   }
 
   NonReconnectingConnection(
-      HostAndPort address, JedisClientConfig config, @Nullable Progress progress) {
+      HostAndPort address, JedisClientConfig config, @Nullable SilenceTracker progress) {
     this(new SingleSocketFactory(new DefaultJedisSocketFactory(address, config), progress), config);
   }
 
@@ -67,10 +67,10 @@ final class NonReconnectingConnection extends Connection {
 
   private static final class SingleSocketFactory implements JedisSocketFactory {
     private final JedisSocketFactory factory;
-    private final @Nullable Progress progress;
+    private final @Nullable SilenceTracker progress;
     private volatile @Nullable Socket opened;
 
-    SingleSocketFactory(JedisSocketFactory factory, @Nullable Progress progress) {
+    SingleSocketFactory(JedisSocketFactory factory, @Nullable SilenceTracker progress) {
       this.factory = factory;
       this.progress = progress;
     }

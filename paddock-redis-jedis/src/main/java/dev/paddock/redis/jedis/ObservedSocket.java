@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
-import dev.paddock.redis.internal.Progress;
+import dev.paddock.redis.internal.SilenceTracker;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,9 +17,9 @@ import java.net.SocketTimeoutException;
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // The delegate does its own locking.
 final class ObservedSocket extends Socket {
   private final Socket socket;
-  private final Progress progress;
+  private final SilenceTracker progress;
 
-  ObservedSocket(Socket socket, Progress progress) {
+  ObservedSocket(Socket socket, SilenceTracker progress) {
     this.socket = socket;
     this.progress = progress;
   }
@@ -33,7 +33,7 @@ final class ObservedSocket extends Socket {
           try {
             int count = in.read(buffer, offset, length);
             if (count > 0) {
-              progress.advanced();
+              progress.recordProgress();
             }
             return count;
           } catch (SocketTimeoutException e) {

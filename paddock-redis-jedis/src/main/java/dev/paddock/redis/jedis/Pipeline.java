@@ -68,7 +68,7 @@ final class Pipeline {
               ConnectionPolicy.MAX_PENDING + " commands are already waiting for a reply", null));
     } else {
       if (command == Protocol.Command.MGET) {
-        node.connections().progress.awaitBulk(args.length, request.result);
+        node.connections().progress.allowTimeForMget(args.length, request.result);
       }
       queue.add(request);
       resume();
@@ -114,7 +114,7 @@ final class Pipeline {
           node.connections().read(connection);
         }
         Object reply = node.connections().read(connection);
-        node.connections().progress.received(reply);
+        node.connections().progress.recordReplySize(reply);
         replies.add(reply);
       }
       for (Object reply : replies) {

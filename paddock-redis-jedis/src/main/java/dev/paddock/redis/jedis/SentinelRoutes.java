@@ -86,7 +86,7 @@ final class SentinelRoutes implements Routes {
             () ->
                 new NonReconnectingConnection(
                     primary.address(), context.withTimeouts(target.config())));
-    watch.follow(host -> watchers.supply(() -> moveTo(address(host))));
+    watch.onPrimaryChange(host -> watchers.supply(() -> moveTo(address(host))));
   }
 
   private HostAndPort findPrimary(OpenFailures failures) {

@@ -5,8 +5,8 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.Opening;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.RetryingStoreOpener;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackgroundConnectTransport implements RedisTransport {
   private final String address;
-  private final Opening<RedisTransport> opening;
+  private final RetryingStoreOpener<RedisTransport> opening;
   private final Runnable onClosed;
   private final AtomicBoolean closing = new AtomicBoolean();
 
@@ -43,13 +43,13 @@ final class BackgroundConnectTransport implements RedisTransport {
       Supplier<? extends RedisTransport> connecting,
       Runnable onClosed) {
     this.address = address;
-    this.opening = new Opening<>(environment, connecting::get, RedisTransport::close);
+    this.opening = new RetryingStoreOpener<>(environment, connecting::get, RedisTransport::close);
     this.onClosed = onClosed;
   }
 
   /** Starts connecting in the background. */
   void begin() {
-    opening.quietly();
+    opening.openQuietly();
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
@@ -60,7 +60,7 @@ final class BackgroundConnectTransport implements RedisTransport {
       return command.apply(connected);
     }
     if (!tried) {
-      return opening.demand().thenCompose(ended -> send(command));
+      return opening.startIfDeferred().thenCompose(ended -> send(command));
     }
     Throwable why = opening.failure();
     return CompletableFuture.failedFuture(
@@ -116,13 +116,15 @@ final class BackgroundConnectTransport implements RedisTransport {
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
     RedisTransport connected = opening.opened();
-    return connected == null ? NoHints.INSTANCE : connected.subscribe(channel, onMessage);
+    return connected == null ? NoOpSubscription.INSTANCE : connected.subscribe(channel, onMessage);
   }
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
     RedisTransport connected = opening.opened();
-    return connected == null ? NoHints.INSTANCE : connected.subscribeToAll(channel, onMessage);
+    return connected == null
+        ? NoOpSubscription.INSTANCE
+        : connected.subscribeToAll(channel, onMessage);
   }
 
   @Override
@@ -130,7 +132,7 @@ final class BackgroundConnectTransport implements RedisTransport {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
-    RedisTransport connected = opening.end();
+    RedisTransport connected = opening.stopRetrying();
     if (connected != null) {
       connected.close();
     }

@@ -127,7 +127,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
       super.complete();
       return;
     }
-    if (ConnectionPolicy.callsForReconnect(error)) {
+    if (ConnectionPolicy.requiresReconnect(error)) {
       owner.onUnusable();
     }
     completeExceptionally(new RedisReplyException(error));

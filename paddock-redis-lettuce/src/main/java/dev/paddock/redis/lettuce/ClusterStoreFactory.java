@@ -88,7 +88,10 @@ final class ClusterStoreFactory implements StoreFactory {
     long start = environment.nanoTime();
     ClusterTransport transport = transport(environment, options);
     return opener.openOrClose(
-        transport, server(), environment, StoreOpener.remaining(environment, start, options));
+        transport,
+        server(),
+        environment,
+        StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
   /** Connects and checks the version. */

@@ -7,7 +7,7 @@ package dev.paddock.redis.lettuce;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.redis.RedisTransport;
-import dev.paddock.redis.internal.AnyShard;
+import dev.paddock.redis.internal.AnyShardReader;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.internal.RedisUriText;
@@ -57,7 +57,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final Topology topology;
   private final ConcurrentHashMap<String, ClusterNode> nodes = new ConcurrentHashMap<>();
   private final Router<ClusterNode> router;
-  private final AnyShard anyShard;
+  private final AnyShardReader anyShard;
   private final ConnectionPolicy policy;
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -91,7 +91,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         new ClusterSubscriptions(
             environment, secrets, commandNanos, client, connection, topology, this);
     this.router = new Router<>(environment, this, commandNanos);
-    this.anyShard = new AnyShard(AnyShard.KEYS, environment::schedule);
+    this.anyShard = new AnyShardReader(AnyShardReader.ROUTING_KEYS, environment::schedule);
     this.policy = new ConnectionPolicy(environment);
     this.database = database;
   }
@@ -155,11 +155,15 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   /** Sends a command to any primary that answers, with a probe key in that primary's slots. */
   CompletionStage<List<byte[]>> command(String... words) {
-    return anyShard.ask(
+    return anyShard.send(
         key -> {
           String[] own =
               Arrays.stream(words)
-                  .map(word -> AnyShard.KEYS.contains(word) ? new String(key, US_ASCII) : word)
+                  .map(
+                      word ->
+                          AnyShardReader.ROUTING_KEYS.contains(word)
+                              ? new String(key, US_ASCII)
+                              : word)
                   .toArray(String[]::new);
           return send(key, (owner, firstKeyOnly) -> Call.of(owner, own));
         });
@@ -199,7 +203,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   @Override
-  public ClusterNode redirected(ClusterNode from, String host, int port) {
+  public ClusterNode redirectTarget(ClusterNode from, String host, int port) {
     return node(host.isEmpty() ? from.host() : host, port);
   }
 
@@ -283,7 +287,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   /** Returns the number of commands that are waiting for a retry. */
   int backingOff() {
-    return router.backingOff();
+    return router.backingOffCount();
   }
 
   /** Returns the node with this address, or null if it was never used. */

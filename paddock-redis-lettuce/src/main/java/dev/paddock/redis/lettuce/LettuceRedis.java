@@ -176,7 +176,7 @@ public final class LettuceRedis {
   @SuppressWarnings("ReferenceEquality") // ReadFrom's constants are singletons.
   public static StoreFactory connect(String uri, ReadFrom readFrom) {
     requireNonNull(readFrom, "readFrom");
-    if (!RedisUriText.isList(uri)) {
+    if (!RedisUriText.isSeedList(uri)) {
       return new LettuceStoreFactory(null, RedisUris.parse(uri), readFrom);
     }
     if (readFrom != ReadFrom.UPSTREAM) {
@@ -196,7 +196,7 @@ public final class LettuceRedis {
    *     credentials
    */
   public static LeaseStoreFactory leases(String uri) {
-    return RedisUriText.isList(uri)
+    return RedisUriText.isSeedList(uri)
         ? new ClusterStoreFactory(null, RedisUris.parseAll(uri)).leases(0)
         : leases(RedisUris.parse(uri));
   }
@@ -228,7 +228,7 @@ public final class LettuceRedis {
       throw new IllegalArgumentException(
           "the number of replicas must be at least 1, is " + replicas);
     }
-    if (RedisUriText.isList(uri)) {
+    if (RedisUriText.isSeedList(uri)) {
       throw new IllegalArgumentException("leases on a Redis Cluster can't wait for replicas");
     }
     return new LettuceStoreFactory(null, RedisUris.parse(uri), ReadFrom.UPSTREAM).leases(replicas);

@@ -85,13 +85,16 @@ final class LettuceStoreFactory implements StoreFactory {
       transport = transport(environment, options);
     } catch (ClusterFound e) {
       return new ClusterStoreFactory(null, template, List.of(uri))
-          .open(environment, StoreOpener.remaining(environment, start, options), opener);
+          .open(
+              environment,
+              StoreOpener.withRemainingConnectTimeout(environment, start, options),
+              opener);
     }
     return opener.openOrClose(
         transport,
         "Redis at " + RedisUris.address(uri),
         environment,
-        StoreOpener.remaining(environment, start, options));
+        StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
   /** Connects and checks the version. */
@@ -150,7 +153,7 @@ final class LettuceStoreFactory implements StoreFactory {
               words -> requireNonNull(await(transport.command(words), environment, deadline)),
               failures);
       if (server.cluster() && applicationClient != null) {
-        throw failures.cluster(
+        throw failures.unexpectedCluster(
             "make a RedisClusterClient and use LettuceRedis.using(RedisClusterClient),"
                 + " or LettuceRedis.connect");
       }

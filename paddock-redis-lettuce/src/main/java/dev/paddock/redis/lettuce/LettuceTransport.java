@@ -97,7 +97,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     },
                     () -> {}));
     this.policy = new ConnectionPolicy(environment);
-    primary.attach(link, subscriptions::reconnect);
+    primary.serve(link, subscriptions::reconnect);
   }
 
   /** Routes further reads through a connection with a ReadFrom setting, and takes it over. */

@@ -5,8 +5,8 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.StoreException;
-import dev.paddock.redis.internal.Progress;
 import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.SilenceTracker;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
 import io.lettuce.core.RedisChannelHandler;
@@ -92,7 +92,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private boolean draining; // guarded by lock
   private boolean progressCheckScheduled; // guarded by lock
   private volatile boolean hasBacklog; // written under lock
-  private final Progress progress;
+  private final SilenceTracker progress;
   private volatile String lastFailure = "";
   private volatile ConnectionId node;
 
@@ -121,12 +121,13 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     this.onUnusable = onUnusable;
     this.node = new ConnectionId(address, 1);
     this.progress =
-        new Progress(environment, graceNanos, () -> Math.min(pendingCount.get(), MAX_IN_FLIGHT));
+        new SilenceTracker(
+            environment, graceNanos, () -> Math.min(pendingCount.get(), MAX_IN_FLIGHT));
   }
 
   <T> Call<T> send(Call<T> call) {
     if (call.getType() == CommandType.MGET) {
-      progress.awaitBulk(call.getArgs().count(), call);
+      progress.allowTimeForMget(call.getArgs().count(), call);
     }
     int pending = pendingCount.incrementAndGet();
     if (pending > maxPending) {
@@ -227,12 +228,12 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
 
   @Override
   public void onProgress() {
-    progress.advanced();
+    progress.recordProgress();
   }
 
   @Override
   public void received(@Nullable Object reply) {
-    progress.received(reply);
+    progress.recordReplySize(reply);
   }
 
   long silentNanos() {
@@ -418,6 +419,6 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
             ? "no answer from Redis at " + address + ", the command may have been executed: "
             : "not sent to Redis at " + address + ": ";
     return new StoreException(
-        what + secrets.summary(cause), secrets.causeOrNull(cause), mayHaveHappened);
+        what + secrets.summary(cause), secrets.unlessItContainsPassword(cause), mayHaveHappened);
   }
 }

@@ -15,7 +15,7 @@ interface Primary {
   StatefulRedisConnection<byte[], byte[]> connection();
 
   /** Starts reporting the connection's state to the link, and failovers to {@code onMoved}. */
-  void attach(Link link, Runnable onMoved);
+  void serve(Link link, Runnable onMoved);
 
   CompletableFuture<?> close();
 
@@ -23,7 +23,7 @@ interface Primary {
   record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override
-    public void attach(Link link, Runnable onMoved) {
+    public void serve(Link link, Runnable onMoved) {
       connection.addListener(link);
     }
 

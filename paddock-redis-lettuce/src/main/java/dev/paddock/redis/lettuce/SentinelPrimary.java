@@ -120,7 +120,7 @@ final class SentinelPrimary implements Primary {
   }
 
   @Override
-  public void attach(Link link, Runnable onMoved) {
+  public void serve(Link link, Runnable onMoved) {
     PrimaryCheck check =
         new PrimaryCheck(environment, link, commandNanos, () -> role(link, connection()));
     serial.execute(
@@ -129,7 +129,7 @@ final class SentinelPrimary implements Primary {
           check.onDisconnected();
           check.onConnected();
         });
-    watch.follow(
+    watch.onPrimaryChange(
         host ->
             CompletableFuture.completedFuture(host)
                 .thenCompose(this::connectTo)

@@ -333,7 +333,7 @@ final class HintChannelsIT {
     assertThat(get(closed.ready())).isTrue();
     proxy.refuse(true);
     proxy.reset();
-    until(() -> subscribers(CHANNEL) == 0 && !transport.subscriptions().isUp());
+    until(() -> subscribers(CHANNEL) == 0 && !transport.subscriptions().isConnected());
     closed.close();
     for (int i = 0; i < 1000; i++) {
       gone.add(transport.subscribe(bytes("gone" + i), message -> {}));

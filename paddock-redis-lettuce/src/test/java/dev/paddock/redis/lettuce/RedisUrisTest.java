@@ -243,9 +243,9 @@ final class RedisUrisTest {
     assertThat(credentials(copy.getSentinels().get(0)).getUsername()).isEqualTo("watch");
     assertThat(credentials(copy.getSentinels().get(0)).getPassword())
         .isEqualTo("sesame".toCharArray());
-    assertThat(RedisUris.secrets(copy).shown("it says sesame")).isEqualTo(Secrets.HIDDEN);
-    assertThat(RedisUris.secrets(copy).shown("it says hunter22")).isEqualTo(Secrets.HIDDEN);
-    assertThat(RedisUris.secrets(copy).shown("it says nothing")).isEqualTo("it says nothing");
+    assertThat(RedisUris.secrets(copy).redact("it says sesame")).isEqualTo(Secrets.HIDDEN);
+    assertThat(RedisUris.secrets(copy).redact("it says hunter22")).isEqualTo(Secrets.HIDDEN);
+    assertThat(RedisUris.secrets(copy).redact("it says nothing")).isEqualTo("it says nothing");
   }
 
   @Test
@@ -314,7 +314,7 @@ final class RedisUrisTest {
   @Test
   void list_ofNodes_isOneUriForEach_withTheSameRest() {
     String text = "rediss://al:pa%2Css@one:7000,two,[::1]:7002/0?verifyPeer=NONE&clientName=a,b";
-    assertThat(RedisUriText.isList(text)).isTrue();
+    assertThat(RedisUriText.isSeedList(text)).isTrue();
     List<RedisURI> nodes = RedisUris.parseAll(text);
 
     assertThat(nodes)
@@ -338,7 +338,7 @@ final class RedisUrisTest {
         "http://one,two"
       })
   void uri_ofOneHost_isNoList(String text) {
-    assertThat(RedisUriText.isList(text)).isFalse();
+    assertThat(RedisUriText.isSeedList(text)).isFalse();
   }
 
   @ParameterizedTest

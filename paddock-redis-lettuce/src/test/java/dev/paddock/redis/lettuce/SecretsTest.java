@@ -22,7 +22,7 @@ final class SecretsTest {
   void cause_withoutPassword_isKept() {
     Exception harmless = new IllegalStateException("refused", new RuntimeException("closed"));
 
-    assertThat(secrets.causeOrNull(harmless)).isSameAs(harmless);
+    assertThat(secrets.unlessItContainsPassword(harmless)).isSameAs(harmless);
     assertThat(secrets.summary(harmless)).isEqualTo("IllegalStateException: refused");
   }
 
@@ -40,7 +40,7 @@ final class SecretsTest {
   void password_inMessage_isHidden() {
     Exception leak = new IllegalStateException("args beginning with: `hun/ter22`");
 
-    assertThat(secrets.causeOrNull(leak)).isNull();
+    assertThat(secrets.unlessItContainsPassword(leak)).isNull();
     assertThat(secrets.summary(leak)).isEqualTo(Secrets.HIDDEN);
   }
 
@@ -50,8 +50,8 @@ final class SecretsTest {
     Exception suppressing = new IllegalStateException("b");
     suppressing.addSuppressed(new RuntimeException("c", new Error("is hun/ter22")));
 
-    assertThat(secrets.causeOrNull(cause)).isNull();
-    assertThat(secrets.causeOrNull(suppressing)).isNull();
+    assertThat(secrets.unlessItContainsPassword(cause)).isNull();
+    assertThat(secrets.unlessItContainsPassword(suppressing)).isNull();
   }
 
   @Test
@@ -60,13 +60,14 @@ final class SecretsTest {
     Exception second = new IllegalStateException("b", first);
     first.initCause(second);
 
-    assertThat(secrets.causeOrNull(first)).isSameAs(first);
+    assertThat(secrets.unlessItContainsPassword(first)).isSameAs(first);
   }
 
   @Test
   void nothing_isHiddenWithoutAPassword() {
     Exception any = new IllegalStateException("hun/ter22");
 
-    assertThat(RedisUris.secrets(RedisURI.create("localhost", 1)).causeOrNull(any)).isSameAs(any);
+    assertThat(RedisUris.secrets(RedisURI.create("localhost", 1)).unlessItContainsPassword(any))
+        .isSameAs(any);
   }
 }

@@ -15,7 +15,7 @@ public final class ConnectionPolicy {
 
   private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long MIN_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final int SILENT_TIMEOUTS = 5;
+  private static final int MAX_SILENT_TIMEOUTS = 5;
 
   private final Environment environment;
   private final AtomicLong reconnectedAt;
@@ -29,7 +29,7 @@ public final class ConnectionPolicy {
    * Returns whether reconnecting may fix this error. The endpoint of a demoted primary soon points
    * to the new primary, and a new connection fetches fresh credentials.
    */
-  public static boolean callsForReconnect(String error) {
+  public static boolean requiresReconnect(String error) {
     return error.contains("READONLY") || error.startsWith("MASTERDOWN") || isUnauthenticated(error);
   }
 
@@ -40,7 +40,7 @@ public final class ConnectionPolicy {
 
   /** Returns how long a connection with pending commands may be silent before it is closed. */
   public static long silenceLimitNanos(long commandNanos) {
-    return Math.max(MIN_SILENCE_NANOS, SILENT_TIMEOUTS * commandNanos);
+    return Math.max(MIN_SILENCE_NANOS, MAX_SILENT_TIMEOUTS * commandNanos);
   }
 
   /**

@@ -60,11 +60,11 @@ public final class OpenFailures {
     return new StoreException(server + text, null, false);
   }
 
-  public StoreException cluster(String remedy) {
+  public StoreException unexpectedCluster(String remedy) {
     return unsuitable(" is a node of a cluster, which a RedisClient can't use: " + remedy);
   }
 
-  public StoreException noCluster() {
+  public StoreException notACluster() {
     return unsuitable(NO_CLUSTER);
   }
 
@@ -94,7 +94,9 @@ public final class OpenFailures {
       return ours;
     }
     return new StoreException(
-        "can't open " + server + ": " + reason(chain), secrets.causeOrNull(failed), false);
+        "can't open " + server + ": " + reason(chain),
+        secrets.unlessItContainsPassword(failed),
+        false);
   }
 
   /** Works like {@link #explain}, for a direct connection to one Sentinel. */
@@ -125,7 +127,7 @@ public final class OpenFailures {
       return "no Sentinel was reachable; last error: " + serverReason(chain);
     }
     return "authentication with a Sentinel failed (it said: "
-        + secrets.shown(reply)
+        + secrets.redact(reply)
         + "): the password in a URI is only for the primary. Applications set the Sentinels' own with"
         + " spring.data.redis.sentinel.password, LettuceRedis.connect(RedisURI) or"
         + " JedisRedis.connectSentinels";
@@ -146,7 +148,7 @@ public final class OpenFailures {
   private String serverReason(List<Throwable> chain) {
     String reply = errorReply(chain);
     if (reply != null) {
-      return refusal(reply);
+      return describeErrorReply(reply);
     }
     SSLException tls = Causes.first(chain, SSLException.class);
     if (tls != null) {
@@ -200,8 +202,8 @@ public final class OpenFailures {
         + " server's certificate, and that the certificate names the host";
   }
 
-  private String refusal(String answer) {
-    String said = " (it said: " + secrets.shown(answer) + ")";
+  private String describeErrorReply(String answer) {
+    String said = " (it said: " + secrets.redact(answer) + ")";
     if (answer.startsWith("WRONGPASS") || answer.contains("invalid password")) {
       return "it refuses the user or the password" + said + ": check both";
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * ?}, {@code #} or {@code @} can move part of a password into any other component.
  */
 public final class RedisUriText {
-  private static final String ADVICE =
+  private static final String SYNTAX_HELP =
       "; write redis://user:password@host:6379/0 (rediss:// for TLS) and percent-encode special"
           + " characters of user and password. With Sentinels:"
           + " redis-sentinel://user:password@host1:26379,host2:26379/0#name-of-the-primary";
@@ -114,7 +114,7 @@ public final class RedisUriText {
   }
 
   /** Returns whether a URI lists several seed nodes of a cluster. */
-  public static boolean isList(String text) {
+  public static boolean isSeedList(String text) {
     return hasOurScheme(text)
         && !hasSentinelScheme(text)
         && authority(normalized(text)).indexOf(',') >= 0;
@@ -123,10 +123,10 @@ public final class RedisUriText {
   /** Returns the hosts and ports, between the last {@code @} and the path or query. */
   private static String authority(String text) {
     int from = text.indexOf("://") + 3;
-    return text.substring(Math.max(from, text.lastIndexOf('@') + 1), end(text));
+    return text.substring(Math.max(from, text.lastIndexOf('@') + 1), authorityEnd(text));
   }
 
-  private static int end(String text) {
+  private static int authorityEnd(String text) {
     int from = Math.max(text.indexOf("://") + 3, text.lastIndexOf('@') + 1);
     int end = from;
     while (end < text.length() && "/?#".indexOf(text.charAt(end)) < 0) {
@@ -137,7 +137,7 @@ public final class RedisUriText {
 
   /** Creates the exception for a malformed URI. The reason must not quote any part of the URI. */
   public static IllegalArgumentException malformed(String what) {
-    return new IllegalArgumentException("malformed Redis URI: " + what + ADVICE);
+    return new IllegalArgumentException("malformed Redis URI: " + what + SYNTAX_HELP);
   }
 
   /** Formats {@code host:port}, with an IPv6 address in brackets. */

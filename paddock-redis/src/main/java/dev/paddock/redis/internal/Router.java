@@ -64,7 +64,7 @@ public final class Router<N> {
     @Nullable N primary(int slot);
 
     /** Returns the target of a redirect; an empty host is that of the server that replied. */
-    default N redirected(N from, String host, int port) {
+    default N redirectTarget(N from, String host, int port) {
       return from;
     }
 
@@ -202,7 +202,7 @@ public final class Router<N> {
   }
 
   /** Returns how many commands are waiting for their next try. */
-  public int backingOff() {
+  public int backingOffCount() {
     return backingOff.size();
   }
 
@@ -217,16 +217,16 @@ public final class Router<N> {
     final CompletableFuture<T> result = new CompletableFuture<>();
     private final int slot;
     private final Command<N, T> command;
-    private final boolean splittable;
+    private final boolean callerRetriesPerKey;
     private @Nullable Long deadline;
     private @Nullable StoreException unknownOutcome;
     private int hops;
     private long backoffNanos = MIN_BACKOFF_NANOS;
 
-    Attempt(int slot, Command<N, T> command, boolean splittable) {
+    Attempt(int slot, Command<N, T> command, boolean callerRetriesPerKey) {
       this.slot = slot;
       this.command = command;
-      this.splittable = splittable;
+      this.callerRetriesPerKey = callerRetriesPerKey;
     }
 
     void route() {
@@ -256,7 +256,7 @@ public final class Router<N> {
     }
 
     private void onErrorReply(N server, Mode mode, RedisReplyException error) {
-      if (splittable && isMigrating(error)) {
+      if (callerRetriesPerKey && isMigrating(error)) {
         result.completeExceptionally(error);
         return;
       }
@@ -298,7 +298,7 @@ public final class Router<N> {
       if (++hops > MAX_HOPS || reply.port() == 0) {
         backOff(error);
       } else {
-        send(servers.redirected(from, reply.host(), reply.port()), mode);
+        send(servers.redirectTarget(from, reply.host(), reply.port()), mode);
       }
     }
 

@@ -40,8 +40,10 @@ public final class Secrets {
   }
 
   /** Returns the exception, or null if any part of it contains a password. */
-  public @Nullable Throwable causeOrNull(Throwable thrown) {
-    return leaks(thrown, Collections.newSetFromMap(new IdentityHashMap<>())) ? null : thrown;
+  public @Nullable Throwable unlessItContainsPassword(Throwable thrown) {
+    return containsPassword(thrown, Collections.newSetFromMap(new IdentityHashMap<>()))
+        ? null
+        : thrown;
   }
 
   /** Describes the exception in one line, or returns {@link #HIDDEN} if that has a password. */
@@ -56,27 +58,27 @@ public final class Secrets {
     String text =
         failed.getClass().getSimpleName()
             + (message == null || message.isEmpty() ? "" : ": " + message);
-    return shown(text);
+    return redact(text);
   }
 
   /** Returns the text, or {@link #HIDDEN} if it contains a password. */
-  public String shown(String text) {
-    return leaks(text) ? HIDDEN : text;
+  public String redact(String text) {
+    return containsPassword(text) ? HIDDEN : text;
   }
 
-  private boolean leaks(@Nullable String text) {
+  private boolean containsPassword(@Nullable String text) {
     return text != null && passwords.stream().anyMatch(text::contains);
   }
 
-  private boolean leaks(@Nullable Throwable thrown, Set<Throwable> seen) {
+  private boolean containsPassword(@Nullable Throwable thrown, Set<Throwable> seen) {
     if (thrown == null || !seen.add(thrown)) {
       return false;
     }
-    if (leaks(thrown.toString()) || leaks(thrown.getCause(), seen)) {
+    if (containsPassword(thrown.toString()) || containsPassword(thrown.getCause(), seen)) {
       return true;
     }
     for (Throwable suppressed : thrown.getSuppressed()) {
-      if (leaks(suppressed, seen)) {
+      if (containsPassword(suppressed, seen)) {
         return true;
       }
     }

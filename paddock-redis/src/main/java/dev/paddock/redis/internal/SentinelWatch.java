@@ -69,11 +69,11 @@ public final class SentinelWatch {
   private volatile boolean closed;
 
   // Only serialized tasks access these fields and those of the pollers.
-  private @Nullable Function<Host, CompletionStage<?>> move;
+  private @Nullable Function<Host, CompletionStage<?>> switchPrimary;
   private @Nullable Host current;
   private @Nullable Host failedTarget;
-  private boolean moving;
-  private long changes;
+  private boolean switchingPrimary;
+  private long answerChangeCount;
 
   /** Creates a watch for the primary called {@code name}. It owns the Sentinel connections. */
   public SentinelWatch(
@@ -101,8 +101,8 @@ public final class SentinelWatch {
    * @param move must not block or throw. Its stage fails if the server is a replica or is
    *     unreachable, and the switch is then retried
    */
-  public void follow(Function<Host, CompletionStage<?>> move) {
-    serial.execute(() -> this.move = move);
+  public void onPrimaryChange(Function<Host, CompletionStage<?>> move) {
+    serial.execute(() -> this.switchPrimary = move);
   }
 
   /** Stops polling and closes the connections. */
@@ -114,7 +114,7 @@ public final class SentinelWatch {
 
   private @Nullable Host reportedPrimary() {
     return pollers.stream()
-        .filter(each -> !each.givenUp)
+        .filter(each -> !each.answerExpired)
         .map(each -> each.answer)
         .filter(Objects::nonNull)
         .max(Comparator.comparingLong(Answer::epoch).thenComparingLong(Answer::change))
@@ -140,11 +140,13 @@ public final class SentinelWatch {
 
   private void moveIfNeeded() {
     Host next = reportedPrimary();
-    if (move == null || moving || next == null || next.equals(current)) {
+    if (switchPrimary == null || switchingPrimary || next == null || next.equals(current)) {
       return;
     }
-    moving = true;
-    move.apply(next).whenComplete((done, failure) -> run(() -> onMoveResult(next, failure)));
+    switchingPrimary = true;
+    switchPrimary
+        .apply(next)
+        .whenComplete((done, failure) -> run(() -> onMoveResult(next, failure)));
   }
 
   private void onMoveResult(Host next, @Nullable Throwable failure) {
@@ -157,7 +159,7 @@ public final class SentinelWatch {
       log.log(Level.INFO, news + ", and Paddock has moved there");
       current = next;
       failedTarget = null;
-      moving = false;
+      switchingPrimary = false;
       return;
     }
     log.log(
@@ -166,7 +168,7 @@ public final class SentinelWatch {
             + ", but Paddock can't move there yet: "
             + OpenFailures.connectFailure(failure, secrets));
     failedTarget = next;
-    runLater(() -> moving = false, POLL_NANOS);
+    runLater(() -> switchingPrimary = false, POLL_NANOS);
   }
 
   private void run(Runnable task) {
@@ -213,7 +215,7 @@ public final class SentinelWatch {
     @Nullable Throwable failure;
     boolean failing;
     long failingSince;
-    boolean givenUp;
+    boolean answerExpired;
 
     Poller(Sentinel sentinel) {
       this.sentinel = sentinel;
@@ -269,14 +271,15 @@ public final class SentinelWatch {
     private void recordAnswer(Answer reported) {
       long change = 0;
       if (answer != null) {
-        change = answer.primary().equals(reported.primary()) ? answer.change() : ++changes;
+        change =
+            answer.primary().equals(reported.primary()) ? answer.change() : ++answerChangeCount;
       }
       answer = new Answer(reported.primary(), reported.epoch(), change);
-      if (givenUp) {
+      if (answerExpired) {
         log.log(Level.INFO, "The Sentinel at " + sentinel.address() + " answers again");
       }
       failing = false;
-      givenUp = false;
+      answerExpired = false;
     }
 
     private void recordFailure() {
@@ -284,8 +287,8 @@ public final class SentinelWatch {
       if (!failing) {
         failing = true;
         failingSince = now;
-      } else if (!givenUp && now - failingSince >= ANSWER_TTL_NANOS) {
-        givenUp = true;
+      } else if (!answerExpired && now - failingSince >= ANSWER_TTL_NANOS) {
+        answerExpired = true;
         log.log(
             Level.WARNING,
             "The Sentinel at "

@@ -44,10 +44,10 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
    */
   public static <E extends Exception> ServerCheck run(Console<E> console, OpenFailures failures)
       throws E {
-    String info = ask(console, "INFO", "server");
+    String info = replyOrErrorText(console, "INFO", "server");
     ServerVersion version = ServerVersion.inInfo(info);
     if (version == null) {
-      info = ask(console, "HELLO");
+      info = replyOrErrorText(console, "HELLO");
       Matcher field = Pattern.compile("(?:^|:)version:([^:]*)").matcher(info);
       version = field.find() ? ServerVersion.parse(field.group(1)) : null;
     }
@@ -69,8 +69,8 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
   private static <E extends Exception> void probeScripts(Console<E> console, OpenFailures failures)
       throws E {
     String reply = "";
-    for (String key : AnyShard.KEYS) {
-      reply = ask(console, "EVAL", PROBE, "1", key);
+    for (String key : AnyShardReader.ROUTING_KEYS) {
+      reply = replyOrErrorText(console, "EVAL", PROBE, "1", key);
       if (!reply.startsWith("MOVED")) {
         break;
       }
@@ -92,7 +92,8 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
   }
 
   /** Returns the reply's elements joined by colons, or the text of an error reply. */
-  private static <E extends Exception> String ask(Console<E> console, String... words) throws E {
+  private static <E extends Exception> String replyOrErrorText(Console<E> console, String... words)
+      throws E {
     try {
       return console.call(words).stream()
           .map(each -> new String(each, UTF_8))

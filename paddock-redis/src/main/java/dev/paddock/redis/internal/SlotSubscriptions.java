@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param <N> the client's handle of a server
  */
 public final class SlotSubscriptions<N> {
-  private static final byte[] NOTHING = {};
-  private static final long PAUSE_MIN_NANOS = 20_000_000;
-  private static final long PAUSE_MAX_NANOS = 1_000_000_000;
+  private static final byte[] MISSED_MESSAGES = {};
+  private static final long MIN_BACKOFF_NANOS = 20_000_000;
+  private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
 
   /** Subscribes on one server, without blocking. */
   @FunctionalInterface
@@ -89,7 +89,7 @@ public final class SlotSubscriptions<N> {
     private @Nullable N server;
     private @Nullable HintSubscription current;
     private boolean ended;
-    private long pauseNanos = PAUSE_MIN_NANOS;
+    private long pauseNanos = MIN_BACKOFF_NANOS;
 
     Subscription(byte[] channel, Consumer<byte[]> onMessage) {
       this.channel = channel;
@@ -165,12 +165,12 @@ public final class SlotSubscriptions<N> {
         if (ended || attempt != attempts) {
           return;
         }
-        pauseNanos = PAUSE_MIN_NANOS;
+        pauseNanos = MIN_BACKOFF_NANOS;
       } finally {
         lock.unlock();
       }
       if (!ready.complete(true)) {
-        onMessage.accept(NOTHING);
+        onMessage.accept(MISSED_MESSAGES);
       }
     }
 
@@ -199,7 +199,7 @@ public final class SlotSubscriptions<N> {
       lock.lock();
       try {
         pause = pauseNanos;
-        pauseNanos = Math.min(2 * pauseNanos, PAUSE_MAX_NANOS);
+        pauseNanos = Math.min(2 * pauseNanos, MAX_BACKOFF_NANOS);
       } finally {
         lock.unlock();
       }

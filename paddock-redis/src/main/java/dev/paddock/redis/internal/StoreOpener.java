@@ -30,7 +30,8 @@ public interface StoreOpener<S> {
   }
 
   /** Returns the options with what is left of the connect timeout. */
-  static StoreOptions remaining(Environment environment, long startNanos, StoreOptions options) {
+  static StoreOptions withRemainingConnectTimeout(
+      Environment environment, long startNanos, StoreOptions options) {
     long left = options.connectTimeout().toNanos() - (environment.nanoTime() - startNanos);
     return new StoreOptions(Duration.ofNanos(Math.max(1_000_000, left)), options.commandTimeout());
   }

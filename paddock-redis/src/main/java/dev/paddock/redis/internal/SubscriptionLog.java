@@ -42,8 +42,8 @@ public final class SubscriptionLog {
     } else if (error.startsWith("OOM")) {
       advice = " It is out of memory: raise maxmemory or set an eviction policy.";
     }
-    if (level(advice) != Level.WARNING) {
-      log.log(Level.DEBUG, () -> server + " refused a subscription: " + secrets.shown(error));
+    if (rateLimitedLevel(advice) != Level.WARNING) {
+      log.log(Level.DEBUG, () -> server + " refused a subscription: " + secrets.redact(error));
       return;
     }
     log.log(
@@ -52,7 +52,7 @@ public final class SubscriptionLog {
             + " refuses subscriptions; waiters poll instead."
             + advice
             + " Redis replied: "
-            + secrets.shown(error));
+            + secrets.redact(error));
   }
 
   /** Logs a failure. {@code inARow} counts consecutive connections that never subscribed. */
@@ -61,7 +61,7 @@ public final class SubscriptionLog {
     // Do not warn about an outage, which the store already reports.
     boolean warn = inARow >= FAILURES_BEFORE_WARNING && chain.stream().noneMatch(this::isOutage);
     log.log(
-        warn ? level("connection") : Level.DEBUG,
+        warn ? rateLimitedLevel("connection") : Level.DEBUG,
         () ->
             "Cannot keep a pub/sub connection to "
                 + server
@@ -80,10 +80,10 @@ public final class SubscriptionLog {
   }
 
   void listenerThrew(Throwable thrown) {
-    log.log(level("listener"), "a pub/sub listener threw an exception", thrown);
+    log.log(rateLimitedLevel("listener"), "a pub/sub listener threw an exception", thrown);
   }
 
-  private Level level(String kind) {
+  private Level rateLimitedLevel(String kind) {
     long now = environment.nanoTime();
     Long last = warnedAt.putIfAbsent(kind, now);
     return last == null || (now - last >= INTERVAL_NANOS && warnedAt.replace(kind, last, now))

@@ -34,7 +34,7 @@ public final class Subscriptions {
    * Client calls, listeners and stage completions run outside the lock. The lock is a monitor
    * because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
    */
-  private static final byte[] NOTHING = {};
+  private static final byte[] MISSED_MESSAGES = {};
   private static final long BACKOFF_MIN_NANOS = 20_000_000;
   private static final long BACKOFF_MAX_NANOS = 1_000_000_000;
   private static final long STABLE_CONNECTION_NANOS = 5_000_000_000L;
@@ -197,7 +197,7 @@ public final class Subscriptions {
   public void reconnect() {
     Session current;
     synchronized (lock) {
-      current = isUp() ? session : null;
+      current = isConnected() ? session : null;
       if (session != null) {
         session.outdated = true;
       }
@@ -207,7 +207,7 @@ public final class Subscriptions {
     }
   }
 
-  public boolean isUp() {
+  public boolean isConnected() {
     synchronized (lock) {
       return session != null && session.connection != null;
     }
@@ -346,13 +346,13 @@ public final class Subscriptions {
         }
       }
       moved.forEach(each -> each.lost(false));
-      late.forEach(each -> each.deliver(NOTHING));
+      late.forEach(each -> each.deliver(MISSED_MESSAGES));
       reconcile(topic);
     }
 
     @Override
     public void rejected(byte[] channel, String error) {
-      if (ConnectionPolicy.callsForReconnect(error)) {
+      if (ConnectionPolicy.requiresReconnect(error)) {
         failed(new IllegalStateException(error));
         return;
       }

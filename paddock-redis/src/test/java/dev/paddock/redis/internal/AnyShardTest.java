@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Test;
 final class AnyShardTest {
   private final Queue<Runnable> timers = new ArrayDeque<>();
   private final Map<String, CompletableFuture<String>> asked = new HashMap<>();
-  private final AnyShard shards =
-      new AnyShard(List.of("a", "b", "c"), (task, nanos) -> timers.add(task));
+  private final AnyShardReader shards =
+      new AnyShardReader(List.of("a", "b", "c"), (task, nanos) -> timers.add(task));
 
   private CompletionStage<String> ask() {
     asked.clear();
-    return shards.ask(
+    return shards.send(
         key ->
             asked.computeIfAbsent(new String(key, US_ASCII), shard -> new CompletableFuture<>()));
   }

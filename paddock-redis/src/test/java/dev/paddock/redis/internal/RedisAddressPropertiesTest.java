@@ -95,7 +95,7 @@ final class RedisAddressPropertiesTest {
       RedisAddress address = address();
       String uri = typed(address);
       assertThat(RedisAddress.parse(uri)).as(uri).isEqualTo(address);
-      assertThat(RedisUriText.isList(uri))
+      assertThat(RedisUriText.isSeedList(uri))
           .as(uri)
           .isEqualTo(address.primary() == null && address.hosts().size() > 1);
       assertThat(

@@ -164,8 +164,8 @@ public final class PaddockAutoConfiguration {
             interception,
             () -> {
               Paddock.Builder builder =
-                  builder(properties, listeners.orRelay(relay), customizing.get());
-              boolean hasPool = LoadLimits.hasPool(beans);
+                  builder(properties, listeners.listenersOrRelay(relay), customizing.get());
+              boolean hasPool = LoadLimits.hasDataSource(beans);
               return route -> {
                 String advice = ClientTimeout.advice(route.factory(), beans, environment);
                 AdoptedStore store =
@@ -184,7 +184,7 @@ public final class PaddockAutoConfiguration {
         protection.adoption(),
         properties,
         protection::captureTrace,
-        protection.prepareEarlyCalls());
+        protection.prepareStartupCalls());
   }
 
   @Bean

@@ -128,7 +128,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   }
 
   @Test
-  final void stoppedServer_answersWhenItGoesOn() throws Exception {
+  final void pausedServer_repliesAfterResuming() throws Exception {
     assertThat(get(transport.get(K))).isNull();
     server.pause();
     CompletableFuture<List<byte[]>> reply;
@@ -144,7 +144,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
 
   @Test
   @Tag("full")
-  final void stoppedServer_underLoad_boundsWhatIsOpen() throws Exception {
+  final void pausedServer_underLoad_limitsPendingCommands() throws Exception {
     assertThat(get(transport.get(K))).isNull();
     server.pause();
     List<CompletableFuture<byte @Nullable []>> open = new ArrayList<>();

@@ -36,7 +36,7 @@ final class RouterTest implements Router.Servers<String> {
   }
 
   @Override
-  public String redirected(String from, String host, int port) {
+  public String redirectTarget(String from, String host, int port) {
     return host;
   }
 

@@ -93,7 +93,7 @@ final class SentinelWatchTest {
 
   private String open() {
     Host first = environment.await(watch.start(), SECOND);
-    watch.follow(
+    watch.onPrimaryChange(
         host -> {
           if (refusing) {
             return CompletableFuture.failedFuture(new IOException("it is a replica"));

@@ -202,14 +202,14 @@ final class AdoptedOutageTest {
 
   @Test
   void callersCarryOn_onlyOnceOneHasInThisOutage() {
-    circuit.onCallerSurvived();
+    circuit.onReadErrorIgnored();
     timeOut(3);
-    assertThat(circuit.callersSurvive()).isFalse();
-    circuit.onCallerSurvived();
-    assertThat(circuit.callersSurvive()).isTrue();
+    assertThat(circuit.callersIgnoreReadErrors()).isFalse();
+    circuit.onReadErrorIgnored();
+    assertThat(circuit.callersIgnoreReadErrors()).isTrue();
     circuit.answered();
     timeOut(3);
-    assertThat(circuit.callersSurvive()).isFalse();
+    assertThat(circuit.callersIgnoreReadErrors()).isFalse();
   }
 
   @Test

@@ -265,10 +265,10 @@ final class AdoptedWritesTest {
     CompletableFuture<?> closing = a.node.paddock.closeAsync();
     Writes.Write put = a.writes.begin(put(K, "new"));
 
-    assertThat(put.turn()).isNotDone();
+    assertThat(put.whenReadyToSend()).isNotDone();
 
     fleet.env.await(closing, Duration.ofMinutes(1));
-    assertThat(put.turn()).isDone();
+    assertThat(put.whenReadyToSend()).isDone();
   }
 
   // Fences
@@ -284,7 +284,7 @@ final class AdoptedWritesTest {
 
     a.writes.evict(eviction(range, load));
     a.await(a.writes.begin(eviction(range, load)).revoke());
-    a.await(a.writes.fence(eviction(range, load)).settled());
+    a.await(a.writes.revokeLeases(eviction(range, load)).settled());
 
     assertThat(load.isStorable()).isTrue();
     assertThat(a.fill(load, "v")).isEqualTo(Fill.STORED);
@@ -396,7 +396,7 @@ final class AdoptedWritesTest {
         case "evict" -> a.writes.evict(eviction(route + K));
         case "run" -> a.writes.run(eviction(route + K), Supplier::get, null, false);
         case "clear" -> a.writes.evict(eviction(route + ALL));
-        default -> a.writes.fence(eviction(route + K));
+        default -> a.writes.revokeLeases(eviction(route + K));
       }
 
       if (loader == a) {
@@ -565,7 +565,7 @@ final class AdoptedWritesTest {
     List<KeyRange> keys = IntStream.range(0, 5_000).mapToObj(i -> range("c::" + i)).toList();
     redis.holding = true;
 
-    CompletableFuture<Boolean> settled = a.writes.fence(keys, redis, List.of()).settled();
+    CompletableFuture<Boolean> settled = a.writes.revokeLeases(keys, redis, List.of()).settled();
 
     assertThat(redis.held).hasSize(20);
     while (redis.held.size() > 1) {

@@ -59,7 +59,7 @@ abstract class ClaimLoopFixture {
     boolean transaction;
     boolean holdsPuts;
     boolean holdsLock;
-    Reach reach = Reach.FLEET;
+    SharingScope reach = SharingScope.FLEET;
     byte[] unreadable;
     Object own = "none";
     Object answer = "pending";
@@ -79,7 +79,7 @@ abstract class ClaimLoopFixture {
               (value, failure) -> {
                 Throwable thrown = failure == null ? null : Completions.unwrap(failure);
                 answer =
-                    thrown instanceof ClaimLoop.PassedOn passed
+                    thrown instanceof ClaimLoop.SharedFailureException passed
                         ? passed.failure()
                         : thrown == null ? value : thrown;
                 took = Duration.ofNanos(fleet.env.nanoTime() - startNanos);
@@ -121,7 +121,7 @@ abstract class ClaimLoopFixture {
     }
 
     @Override
-    public Reach reach() {
+    public SharingScope reach() {
       return reach;
     }
 

@@ -131,7 +131,7 @@ final class ClaimTest {
     AdoptedNode a = node("a");
     Grant grant = a.grant("k");
     Claim waiter = a.claim("k");
-    var unawaited = grant.unawaited();
+    var unawaited = grant.whenNoWaiters();
     fleet.advance(SECOND);
     assertThat(unawaited).isNotDone();
 

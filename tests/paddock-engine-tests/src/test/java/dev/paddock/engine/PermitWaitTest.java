@@ -9,7 +9,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.client.AppKey.Reach;
+import dev.paddock.internal.client.AppKey.SharingScope;
 import java.net.ConnectException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
@@ -96,7 +96,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
             ofSeconds(20),
             i -> {
               Request call = request(i, "k");
-              call.reach = Reach.CALLER;
+              call.reach = SharingScope.CALLER;
               return call;
             });
 

@@ -36,8 +36,8 @@ final class RefreshingCallerTest {
 
   private record Key(Cache<?, ?> engine, String id) implements AppKey<String> {
     @Override
-    public Reach reach() {
-      return Reach.FLEET;
+    public SharingScope reach() {
+      return SharingScope.FLEET;
     }
 
     @Override

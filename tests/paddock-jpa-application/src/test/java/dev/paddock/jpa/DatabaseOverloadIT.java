@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
-import dev.paddock.internal.load.Failures;
+import dev.paddock.internal.load.FailureClassifier;
 import dev.paddock.testkit.internal.DatabaseProcess;
 import io.r2dbc.spi.ConnectionFactories;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
@@ -140,14 +140,16 @@ final class DatabaseOverloadIT {
         .assertThat(catchThrowable(stranger.sql("SELECT 1").then()::block))
         .as(url + ": a refused login whose wrapper is listed", "stranger")
         .isInstanceOf(DataAccessResourceFailureException.class)
-        .matches(failure -> !Failures.isOverload(failure, List.of(Exception.class)));
+        .matches(failure -> !FailureClassifier.isOverload(failure, List.of(Exception.class)));
   }
 
   private void expect(boolean overload, String what, Mono<?> call) {
     softly
         .assertThat(catchThrowable(call::block))
         .as(what.replace("%s@", ""))
-        .matches(failure -> failure != null && Failures.isOverload(failure, List.of()) == overload);
+        .matches(
+            failure ->
+                failure != null && FailureClassifier.isOverload(failure, List.of()) == overload);
   }
 
   private void check(String url, String limit, String slow) {
@@ -239,7 +241,9 @@ final class DatabaseOverloadIT {
     softly
         .assertThat(catchThrowable(call::run))
         .as("%s: %s", access.name, what)
-        .matches(failure -> failure != null && Failures.isOverload(failure, List.of()) == overload);
+        .matches(
+            failure ->
+                failure != null && FailureClassifier.isOverload(failure, List.of()) == overload);
   }
 
   @Test
@@ -258,9 +262,9 @@ final class DatabaseOverloadIT {
                       }));
 
       assertThat(hidden).isInstanceOf(TransactionSystemException.class);
-      assertThat(Failures.isOverload(hidden, List.of())).isFalse();
+      assertThat(FailureClassifier.isOverload(hidden, List.of())).isFalse();
       assertThat(List.of(own, hidden))
-          .map(each -> Failures.isOverload(each, List.of(RuntimeException.class)))
+          .map(each -> FailureClassifier.isOverload(each, List.of(RuntimeException.class)))
           .containsOnly(!(own instanceof SecurityException));
     }
   }

@@ -7,7 +7,7 @@ package dev.paddock.jpa;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.paddock.internal.load.Failures;
+import dev.paddock.internal.load.FailureClassifier;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -109,7 +109,8 @@ final class GrpcOverloadIT {
     assertThat(EnumSet.complementOf(EnumSet.of(Status.Code.OK)))
         .filteredOn(
             code ->
-                Failures.isOverload(stub.failure(channel, code, CallOptions.DEFAULT), List.of()))
+                FailureClassifier.isOverload(
+                    stub.failure(channel, code, CallOptions.DEFAULT), List.of()))
         .containsExactly(Status.Code.DEADLINE_EXCEEDED, Status.Code.UNAVAILABLE);
   }
 
@@ -119,7 +120,7 @@ final class GrpcOverloadIT {
     CallOptions brief = CallOptions.DEFAULT.withDeadlineAfter(50, TimeUnit.MILLISECONDS);
 
     assertThat(stub.failure(channel, Status.Code.OK, brief))
-        .matches(failure -> Failures.isOverload(failure, List.of()));
+        .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
   }
 
   @Test
@@ -127,6 +128,6 @@ final class GrpcOverloadIT {
     server.shutdownNow().awaitTermination();
 
     assertThat(Stub.BLOCKING.failure(channel, Status.Code.OK, CallOptions.DEFAULT))
-        .matches(failure -> Failures.isOverload(failure, List.of()));
+        .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
   }
 }

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.paddock.internal.load.Failures;
+import dev.paddock.internal.load.FailureClassifier;
 import feign.Feign;
 import feign.Request;
 import feign.RequestLine;
@@ -171,7 +171,7 @@ final class HttpOverloadIT {
 
       assertThat(catchThrowable(() -> client.execute(second)))
           .isInstanceOf(ConnectionPoolTimeoutException.class)
-          .matches(failure -> Failures.isOverload(failure, List.of()));
+          .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
     }
   }
 
@@ -187,7 +187,7 @@ final class HttpOverloadIT {
 
       assertThat(catchThrowable(() -> Client.get(url("endless"), requests)))
           .hasCauseInstanceOf(ConnectionRequestTimeoutException.class)
-          .matches(failure -> Failures.isOverload(failure, List.of()));
+          .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
     }
   }
 
@@ -205,7 +205,7 @@ final class HttpOverloadIT {
     try {
       assertThat(catchThrowable(all::blockLast))
           .matches(failure -> failure.getCause().getClass().getSimpleName().equals(type))
-          .matches(failure -> Failures.isOverload(failure, List.of()));
+          .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
     } finally {
       pool.dispose();
     }
@@ -215,7 +215,7 @@ final class HttpOverloadIT {
   @EnumSource
   void readTimeout_isAnOverload(Client client) {
     assertThat(failure(client, "silent", Duration.ofMillis(100)))
-        .matches(failure -> Failures.isOverload(failure, List.of()));
+        .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
   }
 
   @ParameterizedTest
@@ -223,7 +223,7 @@ final class HttpOverloadIT {
   void callTimeoutOfOkHttp_isAnOverload(String path) {
     assertThat(okHttpFailure(path, Duration.ofMillis(200)))
         .isExactlyInstanceOf(InterruptedIOException.class)
-        .matches(failure -> Failures.isOverload(failure, List.of()));
+        .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
   }
 
   @Test
@@ -234,7 +234,7 @@ final class HttpOverloadIT {
 
     assertThat(thrown)
         .isExactlyInstanceOf(InterruptedIOException.class)
-        .matches(failure -> !Failures.isOverload(failure, List.of()));
+        .matches(failure -> !FailureClassifier.isOverload(failure, List.of()));
   }
 
   private static Throwable okHttpFailure(String path, Duration callTimeout) {
@@ -253,7 +253,9 @@ final class HttpOverloadIT {
   void ofAllStatuses_only503And504AreAnOverload(Client client) {
     assertThat(List.of("403", "404", "429", "429/retry", "500", "502", "503", "503/retry", "504"))
         .filteredOn(
-            path -> Failures.isOverload(failure(client, path, Duration.ofMinutes(1)), List.of()))
+            path ->
+                FailureClassifier.isOverload(
+                    failure(client, path, Duration.ofMinutes(1)), List.of()))
         .containsExactly("503", "503/retry", "504");
   }
 }

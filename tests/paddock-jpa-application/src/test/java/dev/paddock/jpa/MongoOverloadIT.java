@@ -14,7 +14,7 @@ import com.mongodb.ServerApi;
 import com.mongodb.ServerApiVersion;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
-import dev.paddock.internal.load.Failures;
+import dev.paddock.internal.load.FailureClassifier;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -58,7 +58,7 @@ final class MongoOverloadIT {
           catchThrowable(() -> client.getDatabase("shop").getCollection("prices").find().first());
 
       assertThat(failure.getClass().getSimpleName()).isEqualTo(type);
-      assertThat(Failures.isOverload(failure, List.of())).isEqualTo(overload);
+      assertThat(FailureClassifier.isOverload(failure, List.of())).isEqualTo(overload);
     } finally {
       threads.shutdown();
     }

@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.paddock.internal.load.Failures;
+import dev.paddock.internal.load.FailureClassifier;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.sql.Connection;
@@ -123,7 +123,7 @@ final class PoolOverloadIT {
     // On a busy machine, the first connection can take longer than the pool waits.
     Connection only = patiently().ignoreExceptions().until(pool::getConnection, any -> true);
 
-    assertThat(failures()).allMatch(failure -> Failures.isOverload(failure, List.of()));
+    assertThat(failures()).allMatch(failure -> FailureClassifier.isOverload(failure, List.of()));
     only.close();
   }
 
@@ -136,14 +136,14 @@ final class PoolOverloadIT {
 
     assertThat(failures())
         .allMatch(PoolOverloadIT::isRefused)
-        .noneMatch(failure -> Failures.isOverload(failure, List.of(Exception.class)));
+        .noneMatch(failure -> FailureClassifier.isOverload(failure, List.of(Exception.class)));
   }
 
   @Test
   void missingElementOfTheApplication_isNoOverload_althoughItLooksLikeTheTimeoutOfDbcp2() {
     Throwable missing = new SQLException("no such customer", new NoSuchElementException());
 
-    assertThat(Failures.isOverload(missing, List.of())).isFalse();
+    assertThat(FailureClassifier.isOverload(missing, List.of())).isFalse();
   }
 
   private static ConditionFactory patiently() {

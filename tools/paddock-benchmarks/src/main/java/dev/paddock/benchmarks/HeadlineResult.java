@@ -44,7 +44,7 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.lockWait(SCALE), "Lock: longest wait among 16 threads"));
 
   /** Finds this headline's line among a run's results, if it was measured. */
-  Optional<ResultLine> in(List<ResultLine> lines) {
+  Optional<ResultLine> findIn(List<ResultLine> lines) {
     return lines.stream().filter(row::matches).findFirst();
   }
 

@@ -22,8 +22,8 @@ final class MarkdownTables {
   static String performance(Results results) {
     List<ResultLine> lines = results.run().lines();
     return headlineResults(lines)
-        + values(lines, Benchmark.SPRING_CLEAR, "Spring, with frequent clears")
-        + values(lines, Benchmark.SPRING_DELETE, "Spring, after deletes by another client")
+        + valueTable(lines, Benchmark.SPRING_CLEAR, "Spring, with frequent clears")
+        + valueTable(lines, Benchmark.SPRING_DELETE, "Spring, after deletes by another client")
         + "\n"
         + summary(results)
         + missedTargets(lines);
@@ -99,7 +99,7 @@ final class MarkdownTables {
     StringBuilder table = resultHeader("Benchmark");
     for (HeadlineResult result : HeadlineResult.ALL) {
       String name = result.description() + " (`" + result.row().benchmark().title() + "`)";
-      result.in(lines).ifPresent(line -> table.append(row(name, line, missedMarker(line))));
+      result.findIn(lines).ifPresent(line -> table.append(row(name, line, missedMarker(line))));
     }
     return table.toString();
   }
@@ -107,7 +107,7 @@ final class MarkdownTables {
   /**
    * Formats a benchmark's results as a table with no target column, or returns "" if it has none.
    */
-  private static String values(List<ResultLine> lines, Benchmark benchmark, String title) {
+  private static String valueTable(List<ResultLine> lines, Benchmark benchmark, String title) {
     String rows =
         lines.stream()
             .filter(line -> line.benchmark().equals(benchmark.title()))

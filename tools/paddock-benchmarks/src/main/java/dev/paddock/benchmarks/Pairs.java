@@ -29,11 +29,11 @@ final class Pairs {
     return ours.size();
   }
 
-  double ours() {
+  double paddockMedian() {
     return median(array(ours));
   }
 
-  double baseline() {
+  double baselineMedian() {
     return median(array(baselines));
   }
 

@@ -19,8 +19,8 @@ record Row(Benchmark benchmark, String id, String label, String unit, @Nullable 
   /** Summarizes paired samples of Paddock and a baseline. */
   ResultLine of(Pairs pairs) {
     return line(
-        pairs.ours(),
-        pairs.baseline(),
+        pairs.paddockMedian(),
+        pairs.baselineMedian(),
         pairs.ratio(),
         pairs.minRatio(),
         pairs.maxRatio(),

@@ -23,102 +23,112 @@ final class Rows {
   /** The rows that are the same at every scale. */
   private static final List<Row> FIXED = new ArrayList<>();
 
-  static final Row HIT_1 = fixed(Benchmark.HIT, "1 thread", "/s", ratioAtLeast(1));
-  static final Row HIT_16 = fixed(Benchmark.HIT, "16 threads", "/s", ratioAtLeast(1));
-  static final Row HIT_64 = fixed(Benchmark.HIT, "64 threads", "/s", ratioAtLeast(1));
-  static final Row HOT_KEY = fixed(Benchmark.HOT_KEY, "64 threads", "/s", ratioAtLeast(2));
-  static final Row JEDIS_1 = fixed(Benchmark.JEDIS, "1 thread", "/s", ratioAtLeast(0.85));
-  static final Row JEDIS_16 = fixed(Benchmark.JEDIS, "16 threads", "/s", ratioAtLeast(0.9));
+  static final Row HIT_1 = registerRow(Benchmark.HIT, "1 thread", "/s", ratioAtLeast(1));
+  static final Row HIT_16 = registerRow(Benchmark.HIT, "16 threads", "/s", ratioAtLeast(1));
+  static final Row HIT_64 = registerRow(Benchmark.HIT, "64 threads", "/s", ratioAtLeast(1));
+  static final Row HOT_KEY = registerRow(Benchmark.HOT_KEY, "64 threads", "/s", ratioAtLeast(2));
+  static final Row JEDIS_1 = registerRow(Benchmark.JEDIS, "1 thread", "/s", ratioAtLeast(0.85));
+  static final Row JEDIS_16 = registerRow(Benchmark.JEDIS, "16 threads", "/s", ratioAtLeast(0.9));
   static final Row JEDIS_VS_LETTUCE =
-      fixed(
+      registerRow(
           Benchmark.JEDIS,
           "1 thread, Lettuce as the bound",
           "1 thread, vs plain Lettuce",
           "/s",
           null);
   static final Row BURST_LOADS =
-      fixed(Benchmark.BURST, "loads in all bursts", "loads", "", atMost(0));
-  static final Row BULK_WARM = fixed(Benchmark.BULK, "warm", "ms", null);
-  static final Row BULK_COLD = fixed(Benchmark.BULK, "cold", "ms", null);
-  static final Row HIT_COMMANDS = fixed(Benchmark.COMMANDS, "hit", "", atMost(1));
-  static final Row FILL_COMMANDS = fixed(Benchmark.COMMANDS, "cold fill", "", atMost(3));
-  static final Row REFRESH_COMMANDS = fixed(Benchmark.COMMANDS, "refresh", "", atMost(3));
+      registerRow(Benchmark.BURST, "loads in all bursts", "loads", "", atMost(0));
+  static final Row BULK_WARM = registerRow(Benchmark.BULK, "warm", "ms", null);
+  static final Row BULK_COLD = registerRow(Benchmark.BULK, "cold", "ms", null);
+  static final Row HIT_COMMANDS = registerRow(Benchmark.COMMANDS, "hit", "", atMost(1));
+  static final Row FILL_COMMANDS = registerRow(Benchmark.COMMANDS, "cold fill", "", atMost(3));
+  static final Row REFRESH_COMMANDS = registerRow(Benchmark.COMMANDS, "refresh", "", atMost(3));
 
-  static final Row COLD_FILL = fixed(Benchmark.COLD_FILL, "", "latency", "us", ratioAtMost(1.15));
+  static final Row COLD_FILL =
+      registerRow(Benchmark.COLD_FILL, "", "latency", "us", ratioAtMost(1.15));
   static final Row COLD_FILL_VS_SCRIPTS =
-      fixed(Benchmark.COLD_FILL, "against its own scripts by hand", "vs scripts alone", "us", null);
-  static final Row FILLS = fixed(Benchmark.FILLS, "", "throughput", "/s", ratioAtLeast(1));
+      registerRow(
+          Benchmark.COLD_FILL, "against its own scripts by hand", "vs scripts alone", "us", null);
+  static final Row FILLS = registerRow(Benchmark.FILLS, "", "throughput", "/s", ratioAtLeast(1));
   static final Row FILLS_VS_POLLING_LOCK =
-      fixed(Benchmark.FILLS, "throughput, vs polling lock", "/s", ratioAtLeast(1.15));
-  static final Row FILLS_WARM_UP = fixed(Benchmark.FILLS, "during warm-up", "/s", null);
+      registerRow(Benchmark.FILLS, "throughput, vs polling lock", "/s", ratioAtLeast(1.15));
+  static final Row FILLS_WARM_UP = registerRow(Benchmark.FILLS, "during warm-up", "/s", null);
   static final Row FILLS_POLLING_LOCK =
-      fixed(Benchmark.FILLS, "the usual recipe, for comparison", "polling lock", "/s", null);
+      registerRow(Benchmark.FILLS, "the usual recipe, for comparison", "polling lock", "/s", null);
 
   static final Row HERD_LOADS =
-      fixed(Benchmark.HERD, "most loads of a herd", "max loads", "", atMost(1));
+      registerRow(Benchmark.HERD, "most loads of a herd", "max loads", "", atMost(1));
   static final Row HERD_P50 =
-      fixed(Benchmark.HERD, "load to answer, p50", "wait p50", "ms", ratioAtMost(1.2));
+      registerRow(Benchmark.HERD, "load to answer, p50", "wait p50", "ms", ratioAtMost(1.2));
   static final Row HERD_P99 =
-      fixed(Benchmark.HERD, "load to answer, p99", "wait p99", "ms", ratioAtMost(1.3));
+      registerRow(Benchmark.HERD, "load to answer, p99", "wait p99", "ms", ratioAtMost(1.3));
   static final Row FIRST_HERDS_P50 =
-      fixed(Benchmark.HERD, "young JVMs, p50", "wait p50 before warm-up", "ms", ratioAtMost(2));
+      registerRow(
+          Benchmark.HERD, "young JVMs, p50", "wait p50 before warm-up", "ms", ratioAtMost(2));
   static final Row FIRST_HERDS_P99 =
-      fixed(Benchmark.HERD, "young JVMs, p99", "wait p99 before warm-up", "ms", null);
+      registerRow(Benchmark.HERD, "young JVMs, p99", "wait p99 before warm-up", "ms", null);
   static final Row HERD_POLLING_COMMANDS =
-      fixed(Benchmark.HERD, "the usual recipe, commands", "polling lock, commands", "", null);
+      registerRow(Benchmark.HERD, "the usual recipe, commands", "polling lock, commands", "", null);
   static final Row HERD_POLLING_P50 =
-      fixed(Benchmark.HERD, "the usual recipe, p50", "polling lock, wait p50", "ms", null);
+      registerRow(Benchmark.HERD, "the usual recipe, p50", "polling lock, wait p50", "ms", null);
   static final Row HERD_SCALE_LOADS =
-      fixed(Benchmark.HERD_SCALE, "most loads of a herd", "max loads", "", atMost(1));
+      registerRow(Benchmark.HERD_SCALE, "most loads of a herd", "max loads", "", atMost(1));
   static final Row JVM_CPU =
-      fixed(Benchmark.CPU, "all JVMs, one herd", "JVMs per herd", "ms", ratioAtMost(1.5));
+      registerRow(Benchmark.CPU, "all JVMs, one herd", "JVMs per herd", "ms", ratioAtMost(1.5));
   static final Row REDIS_CPU =
-      fixed(Benchmark.CPU, "Redis, one herd", "Redis per herd", "ms", ratioAtMost(1.5));
+      registerRow(Benchmark.CPU, "Redis, one herd", "Redis per herd", "ms", ratioAtMost(1.5));
 
   static final Row LOCK =
-      fixed(Benchmark.LEASE, "alone, acquire and release", "uncontended", "us", ratioAtMost(1.25));
+      registerRow(
+          Benchmark.LEASE, "alone, acquire and release", "uncontended", "us", ratioAtMost(1.25));
   static final Row LOCK_COMMANDS =
-      fixed(Benchmark.LEASE, "alone, commands", "uncontended, commands", "", atMost(2));
+      registerRow(Benchmark.LEASE, "alone, commands", "uncontended, commands", "", atMost(2));
   static final Row NO_PAUSE_RATE =
-      fixed(Benchmark.LEASE, "never away, holds", "no pauses, throughput", "/s", null);
+      registerRow(Benchmark.LEASE, "never away, holds", "no pauses, throughput", "/s", null);
   static final Row NO_PAUSE_WAIT =
-      fixed(Benchmark.LEASE, "never away, longest wait", "no pauses, max wait", "ms", null);
+      registerRow(Benchmark.LEASE, "never away, longest wait", "no pauses, max wait", "ms", null);
   static final Row REDLOCK =
-      fixed(Benchmark.LEASE, "quorum, one round", "Redlock", "us", ratioAtMost(1.6));
+      registerRow(Benchmark.LEASE, "quorum, one round", "Redlock", "us", ratioAtMost(1.6));
   static final Row REDLOCK_COMMIT =
-      fixed(Benchmark.LEASE, "quorum, with COMMIT", "Redlock with COMMIT", "us", ratioAtMost(2.6));
+      registerRow(
+          Benchmark.LEASE, "quorum, with COMMIT", "Redlock with COMMIT", "us", ratioAtMost(2.6));
   static final Row REDLOCK_VS_SCRIPTS =
-      fixed(Benchmark.LEASE, "quorum, one round, by hand", "Redlock, vs scripts alone", "us", null);
+      registerRow(
+          Benchmark.LEASE, "quorum, one round, by hand", "Redlock, vs scripts alone", "us", null);
   static final Row REDLOCK_COMMIT_VS_SCRIPTS =
-      fixed(
+      registerRow(
           Benchmark.LEASE,
           "quorum, with COMMIT, by hand",
           "Redlock with COMMIT, vs scripts alone",
           "us",
           null);
   static final Row CONTENTION_RATE =
-      fixed(Benchmark.CONTENTION, "holds", "throughput", "/s", ratioAtLeast(1));
+      registerRow(Benchmark.CONTENTION, "holds", "throughput", "/s", ratioAtLeast(1));
   static final Row CONTENTION_WAIT =
-      fixed(Benchmark.CONTENTION, "longest wait", "max wait", "ms", ratioAtMost(0.5));
+      registerRow(Benchmark.CONTENTION, "longest wait", "max wait", "ms", ratioAtMost(0.5));
   static final Row CONTENTION_CPU =
-      fixed(Benchmark.CONTENTION, "JVM CPU time per hold", "JVM CPU per acquisition", "us", null);
+      registerRow(
+          Benchmark.CONTENTION, "JVM CPU time per hold", "JVM CPU per acquisition", "us", null);
 
-  static final Row SPRING_1 = fixed(Benchmark.SPRING, "hit, 1 thread", "/s", ratioAtLeast(0.95));
-  static final Row SPRING_16 = fixed(Benchmark.SPRING, "hit, 16 threads", "/s", ratioAtLeast(0.95));
-  static final Row SPRING_COMMANDS = fixed(Benchmark.SPRING, "commands per hit", "", atMost(1));
+  static final Row SPRING_1 =
+      registerRow(Benchmark.SPRING, "hit, 1 thread", "/s", ratioAtLeast(0.95));
+  static final Row SPRING_16 =
+      registerRow(Benchmark.SPRING, "hit, 16 threads", "/s", ratioAtLeast(0.95));
+  static final Row SPRING_COMMANDS =
+      registerRow(Benchmark.SPRING, "commands per hit", "", atMost(1));
 
-  static final Row SPRING_MISS = fixed(Benchmark.SPRING_MISS, "miss, 16 threads", "/s", null);
+  static final Row SPRING_MISS = registerRow(Benchmark.SPRING_MISS, "miss, 16 threads", "/s", null);
   static final Row SPRING_ABSENT =
-      fixed(Benchmark.SPRING_MISS, "absent row, 16 threads", "/s", null);
+      registerRow(Benchmark.SPRING_MISS, "absent row, 16 threads", "/s", null);
 
   static final Row MISS_VS_MINIMAL =
-      fixed(Benchmark.SPRING_COST, "miss, vs minimal writer", "/s", null);
+      registerRow(Benchmark.SPRING_COST, "miss, vs minimal writer", "/s", null);
   static final Row ABSENT_VS_MINIMAL =
-      fixed(Benchmark.SPRING_COST, "absent row, vs minimal writer", "/s", null);
+      registerRow(Benchmark.SPRING_COST, "absent row, vs minimal writer", "/s", null);
   static final Row SLOW_MISS =
-      fixed(Benchmark.SPRING_COST, "miss of a 10 ms method", "/s", ratioAtLeast(0.92));
-  static final Row EVICTION = fixed(Benchmark.SPRING_COST, "eviction", "/s", null);
-  static final Row PUT = fixed(Benchmark.SPRING_COST, "put", "/s", ratioAtLeast(0.7));
+      registerRow(Benchmark.SPRING_COST, "miss of a 10 ms method", "/s", ratioAtLeast(0.92));
+  static final Row EVICTION = registerRow(Benchmark.SPRING_COST, "eviction", "/s", null);
+  static final Row PUT = registerRow(Benchmark.SPRING_COST, "put", "/s", ratioAtLeast(0.7));
   static final Cost HIT_COST = Cost.of("hit");
   static final Cost MISS_COST = Cost.of("miss");
   static final Cost MISS_COST_VS_MINIMAL = Cost.of("miss, vs minimal");
@@ -126,67 +136,72 @@ final class Rows {
   static final Cost EVICTION_COST = Cost.of("eviction");
   static final Cost PUT_COST = Cost.of("put");
 
-  static final Row MIX_CPU = fixed(Benchmark.SPRING_MIX, "CPU-bound, CPU per call", "us", null);
+  static final Row MIX_CPU =
+      registerRow(Benchmark.SPRING_MIX, "CPU-bound, CPU per call", "us", null);
   static final Row MIX_ADDED_CPU =
-      fixed(Benchmark.SPRING_MIX, "CPU-bound, added CPU per call", "us", null);
+      registerRow(Benchmark.SPRING_MIX, "CPU-bound, added CPU per call", "us", null);
   static final Row OBSERVED_HIT =
-      fixed(Benchmark.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
+      registerRow(Benchmark.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
   static final Row UNPROTECTED_HIT =
-      fixed(Benchmark.SPRING_OBSERVE, "hit, off", "/s", ratioAtLeast(0.95));
+      registerRow(Benchmark.SPRING_OBSERVE, "hit, off", "/s", ratioAtLeast(0.95));
   static final Row OBSERVED_MISS =
-      fixed(Benchmark.SPRING_OBSERVE, "miss, observe", "/s", ratioAtLeast(0.85));
-  static final Row UNPROTECTED_MISS = fixed(Benchmark.SPRING_OBSERVE, "miss, off", "/s", null);
+      registerRow(Benchmark.SPRING_OBSERVE, "miss, observe", "/s", ratioAtLeast(0.85));
+  static final Row UNPROTECTED_MISS =
+      registerRow(Benchmark.SPRING_OBSERVE, "miss, off", "/s", null);
 
   static final Row STUCK_KEYS =
-      fixed(Benchmark.RECOVERY, "hot keys that stay uncached", "", atMost(0));
+      registerRow(Benchmark.RECOVERY, "hot keys that stay uncached", "", atMost(0));
   static final Row RECOVERY_ERRORS =
-      fixed(Benchmark.RECOVERY, "failed calls after the stall", "", null);
+      registerRow(Benchmark.RECOVERY, "failed calls after the stall", "", null);
 
   static final Row OPEN_IN_VIEW =
-      fixed(Benchmark.SPRING_WAIT, "open-in-view", "/s", ratioAtLeast(0.9));
+      registerRow(Benchmark.SPRING_WAIT, "open-in-view", "/s", ratioAtLeast(0.9));
   static final Row OPEN_IN_VIEW_ERRORS =
-      fixed(Benchmark.SPRING_WAIT, "errors with open-in-view", "", atMost(0));
+      registerRow(Benchmark.SPRING_WAIT, "errors with open-in-view", "", atMost(0));
   static final Row NEVER_CACHED =
-      fixed(Benchmark.SPRING_WAIT, "never-cached results", "/s", ratioAtLeast(0.9));
+      registerRow(Benchmark.SPRING_WAIT, "never-cached results", "/s", ratioAtLeast(0.9));
   static final Row HUNG_REDIS_LOADS =
-      fixed(Benchmark.SPRING_WAIT, "hung Redis, max loads per key", "", atMost(1));
+      registerRow(Benchmark.SPRING_WAIT, "hung Redis, max loads per key", "", atMost(1));
   static final Row HUNG_REDIS_CALL =
-      fixed(Benchmark.SPRING_WAIT, "hung Redis, second herd", "ms", null);
+      registerRow(Benchmark.SPRING_WAIT, "hung Redis, second herd", "ms", null);
 
   static final Refresh EARLY_REFRESH = Refresh.of("early-refresh");
   static final Refresh EARLY_REFRESH_AT = Refresh.of("early-refresh-at");
   static final Row REFRESHING_HIT =
-      fixed(Benchmark.SPRING_REFRESH, "hit, 16 threads", "/s", ratioAtLeast(0.95));
+      registerRow(Benchmark.SPRING_REFRESH, "hit, 16 threads", "/s", ratioAtLeast(0.95));
 
-  static final Row OUTBOX = fixed(Benchmark.OUTBOX, "write", "us", ratioAtMost(1.2));
+  static final Row OUTBOX = registerRow(Benchmark.OUTBOX, "write", "us", ratioAtMost(1.2));
   static final Row OUTBOX_UNFLUSHED =
-      fixed(Benchmark.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
-  static final Row OUTBOX_VS_NO_INSERT = fixed(Benchmark.OUTBOX, "write, vs no INSERT", "us", null);
-  static final Row OUTBOX_SPRING = fixed(Benchmark.OUTBOX, "write in Spring", "us", null);
+      registerRow(Benchmark.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
+  static final Row OUTBOX_VS_NO_INSERT =
+      registerRow(Benchmark.OUTBOX, "write, vs no INSERT", "us", null);
+  static final Row OUTBOX_SPRING = registerRow(Benchmark.OUTBOX, "write in Spring", "us", null);
 
-  static final Row REDIS_MEMORY = fixed(Benchmark.MEMORY, "Redis per 100-byte entry", "B", null);
+  static final Row REDIS_MEMORY =
+      registerRow(Benchmark.MEMORY, "Redis per 100-byte entry", "B", null);
   static final Row HEAP_AFTER_LOADS =
-      fixed(
+      registerRow(
           Benchmark.MEMORY,
           "left when the flights have ended",
           "heap retained after loads",
           "KiB",
           atMost(HEAP_NOISE_KIB));
   static final Row JOIN_TIME =
-      fixed(Benchmark.JOIN, "a caller that joins a flight", "time per waiter", "us", null);
+      registerRow(Benchmark.JOIN, "a caller that joins a flight", "time per waiter", "us", null);
   static final Row JOIN_ALLOCATION =
-      fixed(Benchmark.JOIN, "allocation per caller that joins", "allocation per waiter", "B", null);
+      registerRow(
+          Benchmark.JOIN, "allocation per caller that joins", "allocation per waiter", "B", null);
   static final Row HIT_TIME =
-      fixed(Benchmark.JOIN, "a hit by one thread", "time per hit", "us", null);
-  static final Row HIT_ALLOCATION = fixed(Benchmark.JOIN, "allocation per hit", "B", null);
+      registerRow(Benchmark.JOIN, "a hit by one thread", "time per hit", "us", null);
+  static final Row HIT_ALLOCATION = registerRow(Benchmark.JOIN, "allocation per hit", "B", null);
 
   /** The rows of one early-refresh option. */
   record Refresh(Row waits, Row commands, Row loads) {
     private static Refresh of(String option) {
       return new Refresh(
-          fixed(Benchmark.SPRING_REFRESH, option + ", waits on hot keys", "", atMost(0)),
-          fixed(Benchmark.SPRING_REFRESH, option + ", commands", "", ratioAtMost(1.02)),
-          fixed(Benchmark.SPRING_REFRESH, option + ", loads", "", null));
+          registerRow(Benchmark.SPRING_REFRESH, option + ", waits on hot keys", "", atMost(0)),
+          registerRow(Benchmark.SPRING_REFRESH, option + ", commands", "", ratioAtMost(1.02)),
+          registerRow(Benchmark.SPRING_REFRESH, option + ", loads", "", null));
     }
   }
 
@@ -194,8 +209,8 @@ final class Rows {
   record Cost(Row cpu, Row allocation) {
     private static Cost of(String call) {
       return new Cost(
-          fixed(Benchmark.SPRING_COST, "CPU per " + call, "us", null),
-          fixed(Benchmark.SPRING_COST, "allocation per " + call, "B", null));
+          registerRow(Benchmark.SPRING_COST, "CPU per " + call, "us", null),
+          registerRow(Benchmark.SPRING_COST, "allocation per " + call, "B", null));
     }
   }
 
@@ -374,11 +389,12 @@ final class Rows {
     return new Row(benchmark, id, id, unit, target);
   }
 
-  private static Row fixed(Benchmark benchmark, String id, String unit, @Nullable Target target) {
-    return fixed(benchmark, id, id, unit, target);
+  private static Row registerRow(
+      Benchmark benchmark, String id, String unit, @Nullable Target target) {
+    return registerRow(benchmark, id, id, unit, target);
   }
 
-  private static Row fixed(
+  private static Row registerRow(
       Benchmark benchmark, String id, String label, String unit, @Nullable Target target) {
     Row row = new Row(benchmark, id, label, unit, target);
     FIXED.add(row);

@@ -20,7 +20,7 @@ import redis.clients.jedis.Protocol.Command;
 final class SocketReader implements StoringReader {
   private final HostAndPort server;
   private final Queue<Connection> open = new ConcurrentLinkedQueue<>();
-  private final ThreadLocal<Connection> mine = ThreadLocal.withInitial(this::connect);
+  private final ThreadLocal<Connection> threadConnection = ThreadLocal.withInitial(this::connect);
 
   SocketReader(String uri) {
     URI parts = URI.create(uri);
@@ -36,13 +36,16 @@ final class SocketReader implements StoringReader {
   @Override
   public byte @Nullable [] read(String key, Source source) {
     return (byte[])
-        mine.get().executeCommand(new CommandArguments(Command.GET).key(LuaScript.bytes(key)));
+        threadConnection
+            .get()
+            .executeCommand(new CommandArguments(Command.GET).key(LuaScript.bytes(key)));
   }
 
   @Override
   public void store(String key, byte[] value) {
     Object unused =
-        mine.get()
+        threadConnection
+            .get()
             .executeCommand(
                 new CommandArguments(Command.PSETEX)
                     .key(LuaScript.bytes(key))

@@ -81,9 +81,9 @@ final class SpringOutboxWrites {
       for (int i = -2 * OutboxWrites.WARM_UP_ROUNDS;
           i < scale.samples() * scale.throughputPairs();
           i++) {
-        double outbox = micros(millis, id -> ours.update(id, false));
+        double outbox = meanWriteMicros(millis, id -> ours.update(id, false));
         awaitRelay(new JdbcTemplate(pool));
-        double insert = micros(millis, id -> theirs.update(id, true));
+        double insert = meanWriteMicros(millis, id -> theirs.update(id, true));
         if (i >= 0) {
           pairs.add(outbox, insert);
         }
@@ -115,7 +115,7 @@ final class SpringOutboxWrites {
     return context;
   }
 
-  private static double micros(long millis, IntConsumer write) {
+  private static double meanWriteMicros(long millis, IntConsumer write) {
     long start = System.nanoTime();
     int writes = 0;
     do {

@@ -25,7 +25,7 @@ final class SpringRefresh {
 
   private static final Map<String, String> AT_FRACTION = Map.of("early-refresh-at", "0.7");
   private static final int CALLS_PER_SECOND = 600;
-  private static final int LOADS_PER_TTL = 50;
+  private static final int TTL_IN_LOAD_TIMES = 50;
   private static final long SEED = 1;
 
   private final Scale scale;
@@ -54,7 +54,7 @@ final class SpringRefresh {
   }
 
   private List<ResultLine> compare(Testbed testbed) throws InterruptedException {
-    Duration ttl = Duration.ofMillis(LOADS_PER_TTL * scale.loadMillis());
+    Duration ttl = Duration.ofMillis(TTL_IN_LOAD_TIMES * scale.loadMillis());
     try (ZipfFleet baseline = new ZipfFleet(scale, ttl, Map.of());
         ZipfFleet nearExpiry = new ZipfFleet(scale, ttl, NEAR_EXPIRY);
         ZipfFleet atFraction = new ZipfFleet(scale, ttl, AT_FRACTION)) {

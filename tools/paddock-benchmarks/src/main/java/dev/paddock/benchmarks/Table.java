@@ -29,7 +29,7 @@ final class Table {
       text.add(RULE);
     }
     for (HeadlineResult result : HeadlineResult.ALL) {
-      result.in(lines).ifPresent(line -> text.add(row(result.description(), line)));
+      result.findIn(lines).ifPresent(line -> text.add(row(result.description(), line)));
     }
     String benchmark = "";
     for (ResultLine line : lines) {

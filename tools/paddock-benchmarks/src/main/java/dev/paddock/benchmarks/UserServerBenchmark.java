@@ -91,7 +91,7 @@ final class UserServerBenchmark implements AutoCloseable {
 
   private final String prefix =
       "paddock-benchmark:" + UUID.randomUUID().toString().substring(0, 13) + ":";
-  private final Set<String> values = new LinkedHashSet<>();
+  private final Set<String> createdKeys = new LinkedHashSet<>();
   private final int rounds;
   private final PrintStream progress;
   private final RedisClient client;
@@ -134,7 +134,7 @@ final class UserServerBenchmark implements AutoCloseable {
   private static void requireSingleServer(String uri) {
     if (RedisUriText.hasRedlockScheme(uri)
         || RedisUriText.hasSentinelScheme(uri)
-        || RedisUriText.isList(uri)) {
+        || RedisUriText.isSeedList(uri)) {
       throw new IllegalArgumentException(
           "--redis takes one server, redis://user:password@host:6379/0 or rediss://: no list, no"
               + " redis-sentinel:// and no redlock; name the primary itself");
@@ -205,12 +205,12 @@ final class UserServerBenchmark implements AutoCloseable {
 
   private byte[] baselineKey(String name) {
     String key = prefix + "bare:" + name;
-    values.add(key);
+    createdKeys.add(key);
     return key.getBytes(UTF_8);
   }
 
   private String cacheKey(String name) {
-    values.add(prefix + "bench:" + name);
+    createdKeys.add(prefix + "bench:" + name);
     return name;
   }
 
@@ -474,7 +474,7 @@ final class UserServerBenchmark implements AutoCloseable {
   }
 
   private void removeKeys() {
-    for (String value : values) {
+    for (String value : createdKeys) {
       redis.unlink(value.getBytes(UTF_8));
       redis.unlink(("pdk:" + fenceOf(value).substring("pdk:fence:".length())).getBytes(UTF_8));
     }

@@ -66,7 +66,7 @@ final class ZipfFleet implements AutoCloseable {
         instance.read(
             "first-" + i,
             () -> {
-              work();
+              simulateLoad();
               return Worker.value();
             });
       }
@@ -95,7 +95,7 @@ final class ZipfFleet implements AutoCloseable {
         () -> {
           loads.incrementAndGet();
           refreshed.set(isCached(key));
-          work();
+          simulateLoad();
           lastLoads.put(key, new Load(System.nanoTime(), isCached(key)));
           return value;
         };
@@ -121,7 +121,7 @@ final class ZipfFleet implements AutoCloseable {
     return previous != null && System.nanoTime() - previous.endNanos < ttl.toNanos();
   }
 
-  private void work() {
+  private void simulateLoad() {
     Timeline.pause(MILLISECONDS.toNanos(loadMillis));
   }
 

@@ -70,8 +70,8 @@ final class PairsTest {
     pairs.add(10, 20);
     pairs.add(100, 200);
     pairs.add(30, 20);
-    assertThat(pairs.ours()).isEqualTo(30);
-    assertThat(pairs.baseline()).isEqualTo(20);
+    assertThat(pairs.paddockMedian()).isEqualTo(30);
+    assertThat(pairs.baselineMedian()).isEqualTo(20);
     assertThat(pairs.ratio()).isEqualTo(0.5);
     assertThat(pairs.minRatio()).isEqualTo(0.5);
     assertThat(pairs.maxRatio()).isEqualTo(1.5);

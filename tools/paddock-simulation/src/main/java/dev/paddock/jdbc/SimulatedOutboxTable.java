@@ -87,7 +87,7 @@ public final class SimulatedOutboxTable implements OutboxStore {
     return select(row -> row.state() == head.state()).stream()
         .filter(row -> row.dueAt() >= head.dueAt() && row.dueAt() <= dueBy)
         .sorted(latestFirst ? BY_DUE_TIME.reversed() : BY_DUE_TIME)
-        .limit(BATCH)
+        .limit(BATCH_SIZE)
         .toList();
   }
 

@@ -86,7 +86,8 @@ final class AppConnection extends RedisDeleter {
 
   CompletableFuture<?> inBackground(Supplier<CompletableFuture<?>> command) {
     CompletableFuture<Boolean> taken = new CompletableFuture<>();
-    machine.schedule(() -> taken.complete(true), world.random.nextLong(world.handOffNanos));
+    machine.schedule(
+        () -> taken.complete(true), world.random.nextLong(world.maxBackgroundDelayNanos));
     return taken.thenCompose(ignored -> command.get());
   }
 

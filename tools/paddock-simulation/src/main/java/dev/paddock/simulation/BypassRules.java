@@ -30,11 +30,11 @@ final class BypassRules {
     }
     for (TrafficCall load : key.loads()) {
       if (load.ending == Ending.VALUE
-          && history.isFaultFree(load.released)
+          && history.isFaultFree(load.releasedAt)
           && !load.stored
-          && !key.isInvalidated(load, load.released + SLACK)
-          && !mayBeUndone(load)) {
-        world.violate(Invariant.I27, "the value of " + load + " was not stored");
+          && !key.isInvalidated(load, load.releasedAt + SLACK)
+          && !mayBeDeletedByInvalidatedLoad(load)) {
+        world.reportViolation(Invariant.I27, "the value of " + load + " was not stored");
       }
     }
   }
@@ -42,10 +42,10 @@ final class BypassRules {
   /**
    * Returns whether an invalidated load may have deleted this value while undoing its own write.
    */
-  private boolean mayBeUndone(TrafficCall load) {
-    return world.shape.tenants
-        && key.otherLoads(load, load.released - SLACK, load.released + SLACK)
-            .anyMatch(other -> key.isInvalidated(other, load.released));
+  private boolean mayBeDeletedByInvalidatedLoad(TrafficCall load) {
+    return world.shape.hasTenants
+        && key.otherLoads(load, load.releasedAt - SLACK, load.releasedAt + SLACK)
+            .anyMatch(other -> key.isInvalidated(other, load.releasedAt));
   }
 
   /** Checks that a caller does not wait just after a veto or repeated failures in its process. */
@@ -55,33 +55,34 @@ final class BypassRules {
     long since = 0;
     long began = 0;
     for (TrafficCall load : key.loads()) {
-      if (load.released >= call.missed + SLACK) {
+      if (load.releasedAt >= call.missedAt + SLACK) {
         break;
       }
       if (load.ending == Ending.VALUE) {
         before = null;
         cause = null;
-        since = load.released + SLACK;
+        since = load.releasedAt + SLACK;
       } else if (load.sharesProcess(call)
           && load.yieldedNoValue()
-          && load.released > since
-          && load.released < call.missed) {
+          && load.releasedAt > since
+          && load.releasedAt < call.missedAt) {
         boolean again =
             before != null
                 && isSoonAfter(before, load.loadStart)
                 && load.loadNanos() < 5 * before.loadNanos()
-                && load.released == load.loadEnd;
+                && load.releasedAt == load.loadEnd;
         cause = again || load.ending == Ending.UNSTORED ? load : null;
-        began = before == null || load.ending == Ending.UNSTORED ? load.released : before.released;
+        began =
+            before == null || load.ending == Ending.UNSTORED ? load.releasedAt : before.releasedAt;
         before = load;
       }
     }
     if (cause != null
-        && isSoonAfter(cause, call.missed)
+        && isSoonAfter(cause, call.missedAt)
         && !hasFoundValue(call, began)
-        && !sharing.mayBeOverloaded(call, call.missed + SLACK)
-        && !sharing.mayBeOverloaded(call, call.missed)) {
-      world.violate(Invariant.I27, call + " waited just after the load of " + cause);
+        && !sharing.mayBeOverloaded(call, call.missedAt + SLACK)
+        && !sharing.mayBeOverloaded(call, call.missedAt)) {
+      world.reportViolation(Invariant.I27, call + " waited just after the load of " + cause);
     }
   }
 
@@ -89,23 +90,24 @@ final class BypassRules {
   private boolean hasFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.ranLoad() && other.answer != null)
-        .filter(other -> other.answered >= since && other.answered <= call.missed + SLACK)
+        .filter(other -> other.answeredAt >= since && other.answeredAt <= call.missedAt + SLACK)
         .anyMatch(other -> other.sharesProcess(call) || maySignalTo(other, call));
   }
 
   /** Returns whether {@code finder}, on finding a value, may have woken {@code call}'s process. */
   private boolean maySignalTo(TrafficCall finder, TrafficCall call) {
-    return world.shape.tenants
-        && finder.missed != TrafficCall.NEVER
+    return world.shape.hasTenants
+        && finder.missedAt != TrafficCall.NEVER
         && finder.answer instanceof String
         && key.calls().stream()
             .filter(call::sharesProcess)
             .anyMatch(
                 near ->
-                    near.missed <= finder.answered + SLACK && near.waitEnd() >= finder.answered);
+                    near.missedAt <= finder.answeredAt + SLACK
+                        && near.waitEnd() >= finder.answeredAt);
   }
 
   private static boolean isSoonAfter(TrafficCall load, long time) {
-    return load.released <= time && time < load.released + 2 * load.loadNanos() - SLACK;
+    return load.releasedAt <= time && time < load.releasedAt + 2 * load.loadNanos() - SLACK;
   }
 }

@@ -52,7 +52,8 @@ final class CacheCall {
 
   void checkAnswered() {
     if (isPending()) {
-      world.violate(Invariant.I13, description + " of " + process.name + " was never answered");
+      world.reportViolation(
+          Invariant.I13, description + " of " + process.name + " was never answered");
     }
   }
 
@@ -62,7 +63,7 @@ final class CacheCall {
         process.machine,
         () -> description + " is answered: " + (error == null ? value : error));
     if (++answerCount > 1) {
-      world.violate(
+      world.reportViolation(
           Invariant.I13,
           description + " of " + process.name + " was answered " + answerCount + " times");
     }
@@ -75,7 +76,7 @@ final class CacheCall {
   }
 
   /** Returns the oldest acceptable version. In an outage, only the process's own writes count. */
-  private long floor() {
+  private long oldestAllowedVersion() {
     if (rollbacks != world.oracle.rollbacks()) {
       return 0;
     }
@@ -83,14 +84,14 @@ final class CacheCall {
   }
 
   void checkValue(@Nullable String value) {
-    long floor = floor();
+    long floor = oldestAllowedVersion();
     if (value == null) {
       boolean possible = false;
       for (long version = Math.max(1, floor); version <= world.oracle.version(); version++) {
         possible |= world.values.isAbsent(version);
       }
       if (!possible) {
-        world.violate(
+        world.reportViolation(
             Invariant.I9,
             description + " found no value, but there was one since version " + floor);
       }
@@ -101,7 +102,7 @@ final class CacheCall {
     }
     long version = Values.versionOf(value);
     if (version < floor) {
-      world.violate(
+      world.reportViolation(
           Invariant.I9,
           description
               + " of "
@@ -113,7 +114,7 @@ final class CacheCall {
               + " had returned before it began");
     }
     if (version < 1 || version > world.oracle.version()) {
-      world.violate(
+      world.reportViolation(
           Invariant.I9, description + " returned version " + version + ", which was never written");
     }
   }
@@ -129,7 +130,7 @@ final class CacheCall {
         && !frozen
         && !process.mayDistrust(loadStartMillis, beganNanos)
         && world.server.isFreshSince(beganNanos)) {
-      world.violate(
+      world.reportViolation(
           Invariant.I14,
           "lookup of " + process.name + " found nothing while a fresh value was there");
     }
@@ -160,7 +161,7 @@ final class CacheCall {
   private void checkWait(CallOptions<String, String> options, Duration cap) {
     // A call that skips the cache has no deadline: it takes as long as its loader.
     if (enabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
-      world.violate(
+      world.reportViolation(
           Invariant.I11,
           description
               + " of "

@@ -41,7 +41,7 @@ final class CacheFinalChecks {
         longest, () -> world.runningLoads() == 0 && world.allOpen() && operations.allAnswered())) {
       operations.checkAllAnswered();
       if (!world.hasViolation()) {
-        world.violate(
+        world.reportViolation(
             Invariant.I6,
             "after recovery: loads " + world.runningLoads() + ", open " + world.allOpen());
       }
@@ -80,7 +80,7 @@ final class CacheFinalChecks {
 
   /** Checks that an invalidation succeeds, and that every process then reads the current value. */
   private void checkCurrentValueServed() {
-    operations.change();
+    operations.changeRow();
     VersionOracle.WriteStart begun = world.oracle.begin();
     boolean[] invalidated = {false};
     CacheProcess first = processes.get(0);
@@ -97,11 +97,11 @@ final class CacheFinalChecks {
               }
             });
     if (!world.runUntil(Duration.ofSeconds(5), () -> !call.isPending())) {
-      world.violate(Invariant.I6, "the last invalidate was not answered");
+      world.reportViolation(Invariant.I6, "the last invalidate was not answered");
       return;
     }
     if (!invalidated[0]) {
-      world.violate(Invariant.I6, "an invalidate failed after recovery");
+      world.reportViolation(Invariant.I6, "an invalidate failed after recovery");
       return;
     }
     for (CacheProcess process : processes) {
@@ -126,7 +126,7 @@ final class CacheFinalChecks {
         }
       }
       if (!served && !world.hasViolation()) {
-        world.violate(Invariant.I6, process.name + " gets no value after recovery");
+        world.reportViolation(Invariant.I6, process.name + " gets no value after recovery");
       }
     }
   }
@@ -138,7 +138,7 @@ final class CacheFinalChecks {
     world.runUntil(
         world.config().holdOff().plus(world.config().timeToLive()).plus(Duration.ofMillis(10)),
         () -> false);
-    operations.change();
+    operations.changeRow();
     CompletableFuture<@Nullable String> first =
         operations.get(processes.get(0), processes.get(0).cache().options().alwaysFresh());
     world.runUntil(Duration.ofMillis(3), () -> false);
@@ -147,7 +147,7 @@ final class CacheFinalChecks {
         operations.get(
             processes.get(1), cache.options().alwaysFresh().maxWait(Duration.ofSeconds(30)));
     if (!world.runUntil(Duration.ofSeconds(10), () -> first.isDone() && second.isDone())) {
-      world.violate(
+      world.reportViolation(
           Invariant.I6,
           "without notifications, "
               + (first.isDone() ? "the waiter" : "the loader")
@@ -161,7 +161,7 @@ final class CacheFinalChecks {
     Cache<String, String> cache = processes.get(0).cache();
     CallOptions<String, String> options = callOptions();
     if (world.values.isAbsent(world.oracle.version())) {
-      operations.change();
+      operations.changeRow();
     }
     Supplier<@Nullable String> row =
         () -> world.values.put(world.oracle.version(), world.config(), options);
@@ -172,9 +172,10 @@ final class CacheFinalChecks {
             .thenCompose(kept -> cache.refresh(KEY, (key, context) -> null))
             .thenCompose(gone -> cache.lookupAsync(KEY));
     if (!world.runUntil(Duration.ofSeconds(10), left::isDone)) {
-      world.violate(Invariant.I6, "a refresh is not answered after recovery");
+      world.reportViolation(Invariant.I6, "a refresh is not answered after recovery");
     } else if (left.join().value() != null) {
-      world.violate(Invariant.I15, "a reload found nothing and left " + left.join().value());
+      world.reportViolation(
+          Invariant.I15, "a reload found nothing and left " + left.join().value());
     }
   }
 
@@ -188,22 +189,23 @@ final class CacheFinalChecks {
     world.runUntil(Duration.ofMinutes(60), () -> false);
     for (CacheProcess process : processes) {
       if (process.machine.pendingTimers() > 0) {
-        world.violate(
+        world.reportViolation(
             Invariant.I12,
             process.name + " has " + process.machine.pendingTimers() + " timers left");
       }
     }
     if (world.runningLoads() > 0) {
-      world.violate(Invariant.I12, world.runningLoads() + " loads left");
+      world.reportViolation(Invariant.I12, world.runningLoads() + " loads left");
     }
     // With tags or a near cache, each process keeps one subscription open.
     if (world.server.redis.subscriptionCount()
         > (world.settings.tagged || world.config().nearMaximum() > 0 ? PROCESSES : 0)) {
-      world.violate(Invariant.I12, world.server.redis.subscriptionCount() + " subscriptions left");
+      world.reportViolation(
+          Invariant.I12, world.server.redis.subscriptionCount() + " subscriptions left");
     }
     for (StoreKey key : world.server.redis.snapshot().keySet()) {
       if (key.toString().startsWith("pdk:{") || key.toString().startsWith("pdk:adopted:")) {
-        world.violate(Invariant.I12, "the lease record " + key + " is left");
+        world.reportViolation(Invariant.I12, "the lease record " + key + " is left");
       }
     }
   }

@@ -48,10 +48,10 @@ final class CacheLoaders {
   /** Returns a loader that reads the source at a random moment during the load, as a query does. */
   AsyncLoader<String, String> loader(CallOptions<String, String> options) {
     return (key, context) -> {
-      if (world.choices.rareChance("LoadContext.releasePermit")) {
+      if (world.choices.shouldUseRarely("LoadContext.releasePermit")) {
         context.releasePermit();
       }
-      if (world.choices.rareChance("LoadContext.coolDown")) {
+      if (world.choices.shouldUseRarely("LoadContext.coolDown")) {
         context.coolDown(world.choices.zeroOrMillis(50, 1_000));
       }
       long latest = world.server.redis.clockMillis() + world.config().tagSkew().toMillis();
@@ -74,9 +74,9 @@ final class CacheLoaders {
                 String value =
                     world.values.loaded(
                         version, world.config(), options, context.of(key), world.isFaultFree());
-                if (!world.isFaultFree() && world.choices.rareChance("BulkContext.failed")) {
+                if (!world.isFaultFree() && world.choices.shouldUseRarely("BulkContext.failed")) {
                   context.failed(key, new IllegalStateException("source failed"));
-                } else if (world.choices.chance("BulkContext.loaded")) {
+                } else if (world.choices.shouldUse("BulkContext.loaded")) {
                   context.loaded(key, value);
                 } else if (value != null) {
                   found.put(key, value);

@@ -79,7 +79,7 @@ final class CacheOperations {
       case GET_ALL -> getAll(process, (int) step.amount(), options);
       case GET_OWN -> getWithOwnLoader(process, step.amount());
       case GET_IF_PRESENT -> {
-        choices.use("Cache.getIfPresentAsync");
+        choices.recordUse("Cache.getIfPresentAsync");
         CacheCall call = begin(process, "get if present");
         cache
             .getIfPresentAsync(KEY)
@@ -92,7 +92,7 @@ final class CacheOperations {
                 });
       }
       case DISABLE -> {
-        if (choices.chance("Cache.setEnabled")) {
+        if (choices.shouldUse("Cache.setEnabled")) {
           cache.setEnabled(false);
           world.scheduler.after(step.amount() * 400_000, () -> cache.setEnabled(true));
         }
@@ -103,22 +103,22 @@ final class CacheOperations {
         world.replace(step.target()).open();
       }
       case FOREIGN_PUT -> {
-        change();
+        changeRow();
         server.plainCommand("SET", server.valueKey.bytes(), values.foreign(oracle.version()));
       }
       case FOREIGN_EVICT -> server.plainCommand("DEL", server.valueKey.bytes());
       case LOOKUP -> lookup(process, cache);
-      case CHANGE -> change();
+      case CHANGE -> changeRow();
       case INVALIDATE, INVALIDATE_ALL, INVALIDATE_TAG, CLEAR -> invalidate(process, step);
       case EXPIRE -> {
-        choices.use("Cache.expireAsync");
-        change();
+        choices.recordUse("Cache.expireAsync");
+        changeRow();
         CacheCall call = begin(process, "expire");
         cache.expireAsync(KEY).whenComplete((nothing, error) -> call.onAnswer(null, error));
       }
       case PUT -> put(process, options);
       case REFRESH -> {
-        choices.use("Cache.refresh");
+        choices.recordUse("Cache.refresh");
         begin(process, "refresh")
             .read(cache.refresh(KEY, process.loaders.loader(options), options));
       }
@@ -128,7 +128,7 @@ final class CacheOperations {
 
   private void invalidate(CacheProcess process, Step step) {
     if (step.amount() % 4 > 0) {
-      change();
+      changeRow();
     }
     Kind kind = step.kind();
     VersionOracle.WriteStart begun = oracle.begin();
@@ -142,16 +142,16 @@ final class CacheOperations {
     CacheCall call = begin(process, many && !byTag ? "invalidate" : kind.label());
     CompletableFuture<@Nullable Void> done;
     if (byTag && kind == Kind.CLEAR) {
-      choices.use("Cache.clearAsync");
+      choices.recordUse("Cache.clearAsync");
       done = cache.clearAsync();
     } else if (byTag) {
-      choices.use("Cache.invalidateTagAsync");
+      choices.recordUse("Cache.invalidateTagAsync");
       done = cache.invalidateTagAsync(TAG);
     } else if (kind == Kind.INVALIDATE_ALL) {
-      choices.use("Cache.invalidateAllAsync");
+      choices.recordUse("Cache.invalidateAllAsync");
       done = cache.invalidateAllAsync(List.of(OTHER_KEYS.get(0), KEY));
     } else {
-      choices.use("Cache.invalidateAsync");
+      choices.recordUse("Cache.invalidateAsync");
       done = cache.invalidateAsync(KEY);
     }
     done.whenComplete(
@@ -184,7 +184,7 @@ final class CacheOperations {
     } else if (amount % 3 == 0) {
       begin(process, "own refresh").read(cache.refresh(KEY));
     } else if (amount % 3 == 1 && world.config().bulkLoader() != null) {
-      choices.use("Cache.getAllAsync");
+      choices.recordUse("Cache.getAllAsync");
       begin(process, "own bulk get")
           .read(
               cache
@@ -198,7 +198,7 @@ final class CacheOperations {
   }
 
   /** Changes the row in the source of truth. */
-  void change() {
+  void changeRow() {
     long version = oracle.change();
     world.trace.add("source", () -> "is at version " + version);
   }
@@ -207,7 +207,7 @@ final class CacheOperations {
       CacheProcess process, CallOptions<String, String> options) {
     Cache<String, String> cache = process.cache();
     CacheCall call = begin(process, "get");
-    choices.use("Cache.getAsync");
+    choices.recordUse("Cache.getAsync");
     return call.read(cache.getAsync(KEY, process.loaders.loader(options), options))
         .whenComplete((value, error) -> call.checkWait(options));
   }
@@ -221,7 +221,7 @@ final class CacheOperations {
       Collections.reverse(keys);
     }
     CallOptions<String, String> options = amount % 7 == 0 ? drawn.alwaysFresh() : drawn;
-    choices.use("Cache.tryGetAllAsync");
+    choices.recordUse("Cache.tryGetAllAsync");
     CacheCall call = begin(process, "get of " + keys);
     cache
         .tryGetAllAsync(keys, process.loaders.bulkLoader(options), options)
@@ -237,7 +237,7 @@ final class CacheOperations {
 
   private void lookup(CacheProcess process, Cache<String, String> cache) {
     CacheCall call = begin(process, "lookup");
-    choices.use("Cache.lookupAsync");
+    choices.recordUse("Cache.lookupAsync");
     long loadStartMillis = server.loadStartMillis();
     cache
         .lookupAsync(KEY)
@@ -256,10 +256,10 @@ final class CacheOperations {
   }
 
   private void put(CacheProcess process, CallOptions<String, String> drawn) {
-    choices.use("Cache.putAsync");
+    choices.recordUse("Cache.putAsync");
     // A TTL would make a null value a negative entry, which the adopted form does not have.
     CallOptions<String, String> options = settings.adopted ? process.cache().options() : drawn;
-    change();
+    changeRow();
     VersionOracle.WriteStart begun = oracle.beginPut();
     String value = values.put(begun.version(), world.config(), options);
     CacheCall call = begin(process, "put of version " + begun.version());
@@ -275,8 +275,7 @@ final class CacheOperations {
                 process.onWriteSucceeded(begun, false);
               } else {
                 // The put may still reach Redis, but only until its deadline.
-                world.scheduler.after(
-                    Duration.ofSeconds(4).toNanos(), () -> oracle.forgetPut(begun));
+                world.scheduler.after(Duration.ofSeconds(4).toNanos(), () -> oracle.endPut(begun));
               }
             });
   }

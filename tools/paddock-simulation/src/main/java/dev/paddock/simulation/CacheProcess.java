@@ -46,7 +46,7 @@ final class CacheProcess {
   /** The oldest version that this process may read. A rollback of Redis resets it. */
   private long floor;
 
-  private long floorRollbacks;
+  private long rollbacksWhenFloorSet;
 
   /** The logical time at which this process last queued an invalidation. */
   private long lastQueuedTick;
@@ -194,20 +194,21 @@ final class CacheProcess {
 
   /** Returns the oldest version that a read may return, given this process's own writes. */
   long ownFloor() {
-    return floorRollbacks == world.oracle.rollbacks() ? floor : 0;
+    return rollbacksWhenFloorSet == world.oracle.rollbacks() ? floor : 0;
   }
 
   /** Records that an invalidation or put by this process has succeeded. */
   void onWriteSucceeded(VersionOracle.WriteStart begun, boolean byTag) {
     long certain = world.oracle.guaranteedFloor(begun);
     if (begun.rollbacks() == world.oracle.rollbacks()) {
-      floor = floorRollbacks == world.oracle.rollbacks() ? Math.max(floor, certain) : certain;
-      floorRollbacks = world.oracle.rollbacks();
+      floor =
+          rollbacksWhenFloorSet == world.oracle.rollbacks() ? Math.max(floor, certain) : certain;
+      rollbacksWhenFloorSet = world.oracle.rollbacks();
     }
     if (world.config().returnWhenQueued() && lastQueuedTick > begun.tick()) {
       return;
     }
-    Duration late = CacheSettings.lag(world.config(), byTag);
+    Duration late = CacheSettings.invalidationLag(world.config(), byTag);
     if (late.isZero()) {
       world.oracle.raiseFloor(begun, certain);
     } else {

@@ -128,7 +128,7 @@ final class CacheServer {
   /** Checks that the server granted at least as many leases as loads ran under one (I10). */
   void checkGranted(int loads) {
     if (rules != null && loads > rules.grantCount()) {
-      world.violate(
+      world.reportViolation(
           Invariant.I10,
           loads + " loads under a lease, but only " + rules.grantCount() + " grants");
     }

@@ -48,13 +48,13 @@ final class CacheSettings {
     this.choices = choices;
     this.random = choices.random;
     this.adopted = adopted;
-    commandTimeout = Duration.ofMillis(choices.chance("Builder.commandTimeout") ? 100 : 1_000);
-    ownLoader = choices.chance("CacheBuilder.loader");
-    ownBulkLoader = !ownLoader && choices.chance("CacheBuilder.bulkLoader");
-    twoSchemas = !adopted && choices.rareChance("Codec.schemaVersion");
-    boolean prefixed = option("keyPrefix", "app:", CacheBuilder::keyPrefix);
+    commandTimeout = Duration.ofMillis(choices.shouldUse("Builder.commandTimeout") ? 100 : 1_000);
+    ownLoader = choices.shouldUse("CacheBuilder.loader");
+    ownBulkLoader = !ownLoader && choices.shouldUse("CacheBuilder.bulkLoader");
+    twoSchemas = !adopted && choices.shouldUseRarely("Codec.schemaVersion");
+    boolean prefixed = maybeSetOption("keyPrefix", "app:", CacheBuilder::keyPrefix);
     boolean formatted =
-        option(
+        maybeSetOption(
             "keyFormat",
             "id-",
             (builder, start) -> builder.keyFormat(key -> (start + key).getBytes(ISO_8859_1)));
@@ -66,21 +66,21 @@ final class CacheSettings {
       tagged = false;
     } else {
       Duration lag = choices.zeroOrMillis(20, 1_500);
-      tagged = option("tagLag", lag, CacheBuilder::tagLag);
+      tagged = maybeSetOption("tagLag", lag, CacheBuilder::tagLag);
       if (tagged) {
-        option("tagSkew", choices.millis(50, 150), CacheBuilder::tagSkew);
+        maybeSetOption("tagSkew", choices.millis(50, 150), CacheBuilder::tagSkew);
       }
       boolean alwaysFresh = chooseExpiry();
       if (!alwaysFresh && !(tagged && lag.isZero())) {
         chooseNearCache();
       }
     }
-    option("adaptiveWaiting", true, CacheBuilder::adaptiveWaiting);
+    maybeSetOption("adaptiveWaiting", true, CacheBuilder::adaptiveWaiting);
   }
 
-  private <T> boolean option(
+  private <T> boolean maybeSetOption(
       String name, T value, BiConsumer<CacheBuilder<String, String>, T> setter) {
-    boolean on = choices.chance("CacheBuilder." + name);
+    boolean on = choices.shouldUse("CacheBuilder." + name);
     if (on) {
       cacheOptions.add(builder -> setter.accept(builder, value));
     }
@@ -89,71 +89,77 @@ final class CacheSettings {
 
   private void chooseLoadOptions() {
     Duration lease = choices.millis(100, 800);
-    option("leaseTime", lease, CacheBuilder::leaseTime);
-    option("leaseFloor", lease, CacheBuilder::leaseFloor);
-    option("leaseCap", choices.millis(800, 3_000), CacheBuilder::leaseCap);
-    option("refreshOnCaller", true, CacheBuilder::refreshOnCaller);
-    option("copyValues", true, CacheBuilder::copyValues);
-    option("shareUncachedResults", false, CacheBuilder::shareUncachedResults);
-    option("taskDecorator", UnaryOperator.<Runnable>identity(), CacheBuilder::taskDecorator);
-    option("renewal", false, CacheBuilder::renewal);
-    option("maxWait", choices.millis(50, 2_000), CacheBuilder::maxWait);
-    option("maxLoadTime", choices.millis(300, 2_000), CacheBuilder::maxLoadTime);
-    option("hardLoadTimeout", choices.millis(100, 300), CacheBuilder::hardLoadTimeout);
-    option("coolDown", choices.zeroOrMillis(50, 1_500), CacheBuilder::coolDown);
-    option("holdOff", choices.millis(50, 800), CacheBuilder::holdOff);
-    option("outageTimeToLive", choices.zeroOrMillis(50, 2_000), CacheBuilder::outageTimeToLive);
-    option("otherwise", otherwise(), CacheBuilder::otherwise);
-    option("enabled", random.nextInt(8) > 0, CacheBuilder::enabled);
+    maybeSetOption("leaseTime", lease, CacheBuilder::leaseTime);
+    maybeSetOption("leaseFloor", lease, CacheBuilder::leaseFloor);
+    maybeSetOption("leaseCap", choices.millis(800, 3_000), CacheBuilder::leaseCap);
+    maybeSetOption("refreshOnCaller", true, CacheBuilder::refreshOnCaller);
+    maybeSetOption("copyValues", true, CacheBuilder::copyValues);
+    maybeSetOption("shareUncachedResults", false, CacheBuilder::shareUncachedResults);
+    maybeSetOption(
+        "taskDecorator", UnaryOperator.<Runnable>identity(), CacheBuilder::taskDecorator);
+    maybeSetOption("renewal", false, CacheBuilder::renewal);
+    maybeSetOption("maxWait", choices.millis(50, 2_000), CacheBuilder::maxWait);
+    maybeSetOption("maxLoadTime", choices.millis(300, 2_000), CacheBuilder::maxLoadTime);
+    maybeSetOption("hardLoadTimeout", choices.millis(100, 300), CacheBuilder::hardLoadTimeout);
+    maybeSetOption("coolDown", choices.zeroOrMillis(50, 1_500), CacheBuilder::coolDown);
+    maybeSetOption("holdOff", choices.millis(50, 800), CacheBuilder::holdOff);
+    maybeSetOption(
+        "outageTimeToLive", choices.zeroOrMillis(50, 2_000), CacheBuilder::outageTimeToLive);
+    maybeSetOption("otherwise", otherwise(), CacheBuilder::otherwise);
+    maybeSetOption("enabled", random.nextInt(8) > 0, CacheBuilder::enabled);
   }
 
   private void chooseLimits() {
-    option("maxConcurrentLoads", random.nextInt(1, 3), CacheBuilder::maxConcurrentLoads);
-    option("maxQueuedLoads", random.nextInt(3), CacheBuilder::maxQueuedLoads);
-    option("maxQueuedInvalidations", random.nextInt(1, 4), CacheBuilder::maxQueuedInvalidations);
-    option("returnWhenQueued", true, CacheBuilder::returnWhenQueued);
-    option("loadLimit", random.nextInt(1, 4), (builder, size) -> builder.loadLimit("source", size));
-    option("maxBulkSize", random.nextInt(1, 5), CacheBuilder::maxBulkSize);
-    option("maxValueBytes", Values.LARGE, CacheBuilder::maxValueBytes);
+    maybeSetOption("maxConcurrentLoads", random.nextInt(1, 3), CacheBuilder::maxConcurrentLoads);
+    maybeSetOption("maxQueuedLoads", random.nextInt(3), CacheBuilder::maxQueuedLoads);
+    maybeSetOption(
+        "maxQueuedInvalidations", random.nextInt(1, 4), CacheBuilder::maxQueuedInvalidations);
+    maybeSetOption("returnWhenQueued", true, CacheBuilder::returnWhenQueued);
+    maybeSetOption(
+        "loadLimit", random.nextInt(1, 4), (builder, size) -> builder.loadLimit("source", size));
+    maybeSetOption("maxBulkSize", random.nextInt(1, 5), CacheBuilder::maxBulkSize);
+    maybeSetOption("maxValueBytes", Values.LARGE, CacheBuilder::maxValueBytes);
     if (ownBulkLoader) {
-      option("bulkWindow", choices.zeroOrMillis(1, 20), CacheBuilder::bulkWindow);
+      maybeSetOption("bulkWindow", choices.zeroOrMillis(1, 20), CacheBuilder::bulkWindow);
     }
     int permits = random.nextInt(1, 4);
     int queued = random.nextInt(3);
-    if (choices.chance("Builder.maxConcurrentLoads")) {
+    if (choices.shouldUse("Builder.maxConcurrentLoads")) {
       processOptions.add(builder -> builder.maxConcurrentLoads(permits));
     }
-    if (choices.chance("Builder.maxQueuedLoads")) {
+    if (choices.shouldUse("Builder.maxQueuedLoads")) {
       processOptions.add(builder -> builder.maxQueuedLoads(queued));
     }
   }
 
   /** Chooses the expiry options, and returns whether {@code alwaysFresh} was set. */
   private boolean chooseExpiry() {
-    option("timeToLive", choices.millis(200, 4_000), CacheBuilder::timeToLive);
-    option(
+    maybeSetOption("timeToLive", choices.millis(200, 4_000), CacheBuilder::timeToLive);
+    maybeSetOption(
         "negativeTimeToLive", choices.zeroOrMillis(200, 4_000), CacheBuilder::negativeTimeToLive);
-    option("jitter", random.nextInt(3) * 0.25, CacheBuilder::jitter);
-    option("compressAbove", random.nextInt(Values.LARGE), CacheBuilder::compressAbove);
-    if (!option("earlyRefresh", random.nextDouble(0.2, 4), CacheBuilder::earlyRefresh)) {
-      option("earlyRefreshAt", random.nextDouble(0.2, 1), CacheBuilder::earlyRefreshAt);
+    maybeSetOption("jitter", random.nextInt(3) * 0.25, CacheBuilder::jitter);
+    maybeSetOption("compressAbove", random.nextInt(Values.LARGE), CacheBuilder::compressAbove);
+    if (!maybeSetOption("earlyRefresh", random.nextDouble(0.2, 4), CacheBuilder::earlyRefresh)) {
+      maybeSetOption("earlyRefreshAt", random.nextDouble(0.2, 1), CacheBuilder::earlyRefreshAt);
     }
     boolean stale =
-        option("serveStaleFor", choices.millis(500, 6_000), CacheBuilder::serveStaleFor);
-    stale |= option("failSafeFor", choices.millis(300, 5_000), CacheBuilder::failSafeFor);
+        maybeSetOption("serveStaleFor", choices.millis(500, 6_000), CacheBuilder::serveStaleFor);
+    stale |= maybeSetOption("failSafeFor", choices.millis(300, 5_000), CacheBuilder::failSafeFor);
     boolean soft =
-        stale && option("softLoadTimeout", choices.millis(1, 100), CacheBuilder::softLoadTimeout);
-    return !soft && option("alwaysFresh", true, (builder, on) -> builder.alwaysFresh());
+        stale
+            && maybeSetOption(
+                "softLoadTimeout", choices.millis(1, 100), CacheBuilder::softLoadTimeout);
+    return !soft && maybeSetOption("alwaysFresh", true, (builder, on) -> builder.alwaysFresh());
   }
 
   private void chooseNearCache() {
     // Leave room for all keys, because Caffeine's evictions do not depend on the seed.
-    if (option("nearMaxEntries", 10L, CacheBuilder::nearMaxEntries)
-        || option(
+    if (maybeSetOption("nearMaxEntries", 10L, CacheBuilder::nearMaxEntries)
+        || maybeSetOption(
             "nearMaxWeight",
             10_000L,
             (builder, weight) -> builder.nearMaxWeight(weight, (key, value) -> key.length()))) {
-      option("nearTimeToLive", choices.millis(20, 2_000), CacheBuilder::nearTimeToLive);
+      maybeSetOption("nearTimeToLive", choices.millis(20, 2_000), CacheBuilder::nearTimeToLive);
     }
   }
 
@@ -162,7 +168,7 @@ final class CacheSettings {
   }
 
   /** Returns how long other processes may still serve a value after its invalidation. */
-  static Duration lag(CacheConfiguration<?, ?> config, boolean byTag) {
+  static Duration invalidationLag(CacheConfiguration<?, ?> config, boolean byTag) {
     Duration late = byTag ? requireNonNull(config.tagLag()) : Duration.ZERO;
     if (config.nearMaximum() > 0) {
       late = late.plus(config.nearTimeToLive());
@@ -195,27 +201,27 @@ final class CacheSettings {
 
   CallOptions<String, String> randomCallOptions(CallOptions<String, String> defaults) {
     CallOptions<String, String> options = defaults;
-    if (choices.chance("CallOptions.maxWait")) {
+    if (choices.shouldUse("CallOptions.maxWait")) {
       options = options.maxWait(choices.zeroOrMillis(1, 2_000));
     }
-    if (choices.chance("CallOptions.otherwise")) {
+    if (choices.shouldUse("CallOptions.otherwise")) {
       options = options.otherwise(random.nextInt(3) == 0 ? Otherwise.fail() : otherwise());
     }
-    if (choices.chance("CallOptions.allowStale")) {
+    if (choices.shouldUse("CallOptions.allowStale")) {
       options = options.allowStale();
-    } else if (choices.rareChance("CallOptions.alwaysFresh")) {
+    } else if (choices.shouldUseRarely("CallOptions.alwaysFresh")) {
       options = options.alwaysFresh();
     }
-    if (choices.chance("CallOptions.timeToLive")) {
+    if (choices.shouldUse("CallOptions.timeToLive")) {
       options = options.timeToLive(choices.millis(50, 3_000));
     }
-    if (choices.chance("CallOptions.expectMiss")) {
+    if (choices.shouldUse("CallOptions.expectMiss")) {
       options = options.expectMiss();
     }
-    if (choices.rareChance("CallOptions.bypass")) {
+    if (choices.shouldUseRarely("CallOptions.bypass")) {
       options = options.bypass();
     }
-    if (tagged && choices.chance("CallOptions.tags")) {
+    if (tagged && choices.shouldUse("CallOptions.tags")) {
       options = options.tags(TAG);
     }
     return options;

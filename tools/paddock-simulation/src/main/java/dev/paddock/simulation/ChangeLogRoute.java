@@ -61,7 +61,7 @@ final class ChangeLogRoute implements DeliveryRoute {
                   && unchanged
                   && logCommands == commandsBefore
                   && reads < readsBefore + 2) {
-                world.violate(
+                world.reportViolation(
                     Invariant.I31,
                     pod.name + " passed " + key + " before its shard had answered twice");
               }
@@ -70,7 +70,7 @@ final class ChangeLogRoute implements DeliveryRoute {
   }
 
   @Override
-  public CompletionStage<?> announce(
+  public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
     byte[] subject =
         invalidation.kind() == Invalidation.Kind.KEY ? invalidation.target().bytes() : CACHE;

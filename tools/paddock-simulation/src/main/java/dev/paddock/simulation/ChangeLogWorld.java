@@ -91,10 +91,10 @@ final class ChangeLogWorld extends OutboxWorld {
     }
     for (SourceRow row : source.rows) {
       Snapshot snapshot = snapshot(pod, row);
-      pod.unanswered++;
+      pod.unansweredCalls++;
       pod.machine.schedule(
           () -> {
-            pod.unanswered--;
+            pod.unansweredCalls--;
             if (pods.contains(pod)) {
               load(snapshot);
             }
@@ -141,7 +141,7 @@ final class ChangeLogWorld extends OutboxWorld {
     runUntil(RECOVERY.plus(RECOVERY), () -> pods.stream().allMatch(this::usesLog));
     for (Pod pod : pods) {
       if (!usesLog(pod) || outbox(pod).isInOutage()) {
-        violate(Invariant.I32, pod.name + " has not noticed the end of an outage");
+        reportViolation(Invariant.I32, pod.name + " has not noticed the end of an outage");
       }
     }
     for (SourceRow row : source.rows) {
@@ -153,7 +153,7 @@ final class ChangeLogWorld extends OutboxWorld {
       }
     }
     super.checkFreshness();
-    checkRepeats();
+    checkNoNeedlessRedelivery();
     checkWrite(source.rows.get(0));
     checkDeletedLog(source.rows.get(1));
     if (sharded) {
@@ -167,13 +167,14 @@ final class ChangeLogWorld extends OutboxWorld {
     return route(pod).log.isAvailable() && scheduler.now() >= logDownUntilNanos;
   }
 
-  private void checkRepeats() {
+  private void checkNoNeedlessRedelivery() {
     boolean restarted =
         Stream.of(Kind.RESTART, Kind.RESTART_LOST, Kind.ROLLED_BACK)
             .anyMatch(faultCounts::containsKey);
     for (Pod pod : pods) {
       if (!restarted && outbox(pod).state().repeated() > 0) {
-        violate(Invariant.I32, pod.name + " has repeated rows although Redis never restarted");
+        reportViolation(
+            Invariant.I32, pod.name + " has repeated rows although Redis never restarted");
       }
     }
   }
@@ -182,8 +183,8 @@ final class ChangeLogWorld extends OutboxWorld {
   private void checkWrite(SourceRow row) {
     write(row);
     Snapshot current = snapshot(pods.get(1), row);
-    if (!isStored(current)) {
-      violate(Invariant.I32, "the current value " + current.value + " was not stored");
+    if (!loadAndCheckStored(current)) {
+      reportViolation(Invariant.I32, "the current value " + current.value + " was not stored");
     }
   }
 
@@ -191,8 +192,9 @@ final class ChangeLogWorld extends OutboxWorld {
     Snapshot old = snapshot(pods.get(1), row);
     write(row);
     server().command("DEL", ChangeLog.KEY);
-    if (isStored(old)) {
-      violate(Invariant.I30, old.value + " was stored after the change log had been deleted");
+    if (loadAndCheckStored(old)) {
+      reportViolation(
+          Invariant.I30, old.value + " was stored after the change log had been deleted");
     }
   }
 
@@ -202,8 +204,8 @@ final class ChangeLogWorld extends OutboxWorld {
     slowForWriter = true;
     var unused = pods.get(0).call("deliver " + row.key, commit(row));
     pause(SHORT_PAUSE);
-    if (isStored(old)) {
-      violate(Invariant.I30, old.value + " was stored during the delivery of its change");
+    if (loadAndCheckStored(old)) {
+      reportViolation(Invariant.I30, old.value + " was stored during the delivery of its change");
     }
     slowForWriter = false;
   }
@@ -215,11 +217,11 @@ final class ChangeLogWorld extends OutboxWorld {
     var unused = pod.call("deliver " + row.key, commit(row));
     awaitAnswers();
     if (!outbox(pod).isInOutage()) {
-      violate(Invariant.I32, pod.name + " lets the next writer wait in an outage too");
+      reportViolation(Invariant.I32, pod.name + " lets the next writer wait in an outage too");
     }
     writerCutOff = false;
     if (!runUntil(RECOVERY, () -> !outbox(pod).isInOutage())) {
-      violate(Invariant.I32, pod.name + " has not noticed the end of an outage");
+      reportViolation(Invariant.I32, pod.name + " has not noticed the end of an outage");
     }
   }
 
@@ -231,8 +233,8 @@ final class ChangeLogWorld extends OutboxWorld {
     write(other);
     logDownUntilNanos = 0;
     pause(RECOVERY.plus(SECOND));
-    if (isStored(old)) {
-      violate(Invariant.I30, old.value + " was stored after the change log had returned");
+    if (loadAndCheckStored(old)) {
+      reportViolation(Invariant.I30, old.value + " was stored after the change log had returned");
     }
   }
 
@@ -249,12 +251,13 @@ final class ChangeLogWorld extends OutboxWorld {
   private void write(SourceRow row) {
     CompletableFuture<Boolean> delivered = commit(row);
     if (!runUntil(SECOND, () -> delivered.getNow(false))) {
-      violate(Invariant.I32, "the write of " + row.key + " was not delivered within a second");
+      reportViolation(
+          Invariant.I32, "the write of " + row.key + " was not delivered within a second");
     }
     pause(SHORT_PAUSE);
   }
 
-  private boolean isStored(Snapshot snapshot) {
+  private boolean loadAndCheckStored(Snapshot snapshot) {
     load(snapshot);
     awaitAnswers();
     pause(SHORT_PAUSE);

@@ -23,7 +23,7 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.client.AppKey;
-import dev.paddock.internal.client.AppKey.Reach;
+import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.simulation.ClaimHistory.Effect;
@@ -86,7 +86,9 @@ final class ClaimApp {
                 return loadWithoutRedis(key, start);
               }
               coordinator.onRead(bytes(key), found != null);
-              return found == null ? claim(key, start, Reach.FLEET, null) : hit(key, start, found);
+              return found == null
+                  ? claim(key, start, SharingScope.FLEET, null)
+                  : hit(key, start, found);
             })
         .thenCompose(next -> next);
   }
@@ -96,7 +98,7 @@ final class ClaimApp {
     Refreshes refreshes = coordinator.refreshes();
     return refreshes == null || !refreshes.isDue(bytes(key), null, random.nextInt(8) == 0)
         ? DONE
-        : claim(key, start, Reach.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
+        : claim(key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
   }
 
   private AppKey.Found<String> check(String key, long start, byte[] found) {
@@ -106,11 +108,12 @@ final class ClaimApp {
   }
 
   private CompletableFuture<Boolean> loadWithoutRedis(String key, long start) {
-    return claim(key, start, random.nextInt(4) == 0 ? Reach.CALLER : Reach.OUTAGE, null);
+    return claim(
+        key, start, random.nextInt(4) == 0 ? SharingScope.CALLER : SharingScope.OUTAGE, null);
   }
 
   private CompletableFuture<Boolean> claim(
-      String key, long start, Reach reach, AppKey.@Nullable Hit<String> hit) {
+      String key, long start, SharingScope reach, AppKey.@Nullable Hit<String> hit) {
     Claimant claimant =
         new Claimant(
             random.nextInt(8) == 0 ? "another method" : "the method",
@@ -137,7 +140,7 @@ final class ClaimApp {
         .handleAsync(
             (value, failure) -> {
               if (failure != null && !isExpected(Completions.unwrap(failure))) {
-                world.violate(Invariant.I13, "a call failed with " + failure);
+                world.reportViolation(Invariant.I13, "a call failed with " + failure);
               }
               return true;
             },
@@ -147,7 +150,7 @@ final class ClaimApp {
   private static boolean isExpected(Throwable failure) {
     return failure instanceof CancellationException
         || failure instanceof SQLException
-        || failure instanceof ClaimLoop.PassedOn
+        || failure instanceof ClaimLoop.SharedFailureException
         || failure instanceof FillTimeoutException
         || failure instanceof TooManyLoadsException
         || (failure instanceof LoadFailedException
@@ -159,7 +162,7 @@ final class ClaimApp {
   private CompletableFuture<Boolean> load(
       OpenLoad open,
       String key,
-      Reach reach,
+      SharingScope reach,
       boolean refresh,
       CompletableFuture<Boolean> cancelled) {
     if (!open.isGranted()) {
@@ -168,7 +171,7 @@ final class ClaimApp {
     Value value = history.value(pod, key, null);
     value.refresh = refresh;
     pod.trace(() -> "loads " + value.text + " for " + key + " in reach of " + reach);
-    if (reach == Reach.OUTAGE) {
+    if (reach == SharingScope.OUTAGE) {
       // During an outage, only this process's own writes can invalidate a load.
       value.unprotected = true;
       return pause(world.loadMillis)
@@ -226,7 +229,7 @@ final class ClaimApp {
                 return DONE;
               }
               if (world.healthy) {
-                world.violate(Invariant.I10, "a fill on a healthy store is " + fill);
+                world.reportViolation(Invariant.I10, "a fill on a healthy store is " + fill);
               }
               if (value.refresh) {
                 return DONE;
@@ -303,7 +306,7 @@ final class ClaimApp {
                   history.change(range);
                   List<Write> begun =
                       history.begin(pod, Effect.FENCE, range, own == null ? null : own.value);
-                  Writes.Pending fence = writes.fence(change(range, null, own));
+                  Writes.Pending fence = writes.revokeLeases(change(range, null, own));
                   return world.writesInBackground()
                       ? afterWrite(begun)
                       : fence.settled().thenCompose(fenced -> afterWrite(begun));
@@ -321,7 +324,7 @@ final class ClaimApp {
     Writes.Write write = writes.begin(change);
     return write
         .revoke()
-        .thenCompose(revoked -> write.turn())
+        .thenCompose(revoked -> write.whenReadyToSend())
         .thenCompose(turn -> command.get())
         .handle(
             (ignored, failure) -> {

@@ -179,7 +179,7 @@ final class ClaimHistory {
   void checkRead(Pod reader, String key, long start, String text) {
     Value value = values.get(text);
     if (value == null || !value.key.equals(key)) {
-      world.violate(Invariant.I15, reader.name + " read " + text + " from " + key);
+      world.reportViolation(Invariant.I15, reader.name + " read " + text + " from " + key);
       return;
     }
     for (Write write : writes) {
@@ -193,7 +193,7 @@ final class ClaimHistory {
               // Under faults, a reader may stop waiting for a background put.
               && (write.effect != Effect.PUT || write.failed < start || world.healthy);
       if ((everywhere || here) && outdates(write, value, here || write.settled < start)) {
-        world.violate(
+        world.reportViolation(
             everywhere ? Invariant.I9 : Invariant.I17,
             reader.name + " read " + text + " after " + write);
       }
@@ -249,7 +249,7 @@ final class ClaimHistory {
     Value value = requireNonNull(values.get(after));
     boolean refreshesIt = value.refresh && !value.overlappedPut;
     if (put != null && !value.equals(put.madeByLoad) && !refreshesIt) {
-      world.violate(Invariant.I22, "the fill of " + after + " replaced " + before);
+      world.reportViolation(Invariant.I22, "the fill of " + after + " replaced " + before);
     }
   }
 
@@ -263,7 +263,7 @@ final class ClaimHistory {
     }
     Write replaced = putBy(value.pod, before);
     if (background && replaced != null && replaced.begun > value.begun) {
-      world.violate(Invariant.I22, after + " was put over the later " + before);
+      world.reportViolation(Invariant.I22, after + " was put over the later " + before);
     }
   }
 
@@ -271,7 +271,7 @@ final class ClaimHistory {
   void checkDelete(Pod pod, String before, boolean refusedBefore) {
     Write put = putBy(pod, before);
     if (put != null && !pod.overflowed && !refusedBefore && !isSuperseded(put)) {
-      world.violate(Invariant.I22, pod.name + " deleted its own latest write, " + before);
+      world.reportViolation(Invariant.I22, pod.name + " deleted its own latest write, " + before);
     }
   }
 
@@ -284,7 +284,7 @@ final class ClaimHistory {
           && (put.madeByLoad == null || world.healthy)
           && !pod.overflowed
           && !isSuperseded(put)) {
-        world.violate(Invariant.I22, put + " was never sent");
+        world.reportViolation(Invariant.I22, put + " was never sent");
       }
     }
   }

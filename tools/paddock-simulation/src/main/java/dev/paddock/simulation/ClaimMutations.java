@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Mutations of the write order and the lease revocations of adopted caches. */
 final class ClaimMutations {
-  private static final String LEDGER = ENGINE + "adopt/Ledger.java";
+  private static final String LEDGER = ENGINE + "adopt/UnconfirmedWrites.java";
   private static final String WRITES = ENGINE + "adopt/OrderedWrites.java";
   private static final String FENCES = ENGINE + "adopt/Revocations.java";
 
@@ -45,7 +45,8 @@ final class ClaimMutations {
             "outage-load-outlives-write",
             "callers share a load without Redis that began before their own process's write",
             FENCES,
-            "bothRoutes(changed).forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));",
+            "valueAndSignalKeys(changed)\n"
+                + "          .forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));",
             ""),
         of(
             "replay-ignores-later-put",
@@ -65,7 +66,7 @@ final class ClaimMutations {
             "sweep-ignores-spared",
             "a clear deletes keys that its process has written since",
             LEDGER,
-            " && !clear.exempt.containsKey(key)",
+            " && !clear.exemptKeys.containsKey(key)",
             ""),
         of(
             "short-put-revokes-nothing",

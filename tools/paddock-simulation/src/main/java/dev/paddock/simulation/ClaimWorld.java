@@ -43,15 +43,15 @@ final class ClaimWorld extends FleetWorld {
 
   final Duration ttl;
   final int loadMillis;
-  final long handOffNanos;
+  final long maxBackgroundDelayNanos;
 
   /** The cache's key prefix, or empty if unknown. It determines how a queue overflow is handled. */
   final String knownPrefix;
 
   final boolean exclusivePrefix;
   private final int keys;
-  private final double backgroundShare;
-  private final double ownChangeShare;
+  private final double backgroundWriteChance;
+  private final double writeDuringLoadChance;
   private final long optionSeed;
   private final Map<String, HedgeRules> hedges = new LinkedHashMap<>();
 
@@ -65,22 +65,22 @@ final class ClaimWorld extends FleetWorld {
             .allMatch(step -> !step.kind().isFault() || HARMLESS_FAULTS.contains(step.kind()));
     ttl = random.nextInt(4) == 0 ? choices.millis(20, 1_000) : Duration.ofMinutes(30);
     loadMillis = List.of(3, 30, 300).get(random.nextInt(3));
-    handOffNanos = random.nextBoolean() ? 5_000_000 : 100_000;
+    maxBackgroundDelayNanos = random.nextBoolean() ? 5_000_000 : 100_000;
     knownPrefix = random.nextInt(4) == 0 ? "" : "c::";
     exclusivePrefix = random.nextBoolean();
     keys = random.nextInt(1, KEYS.size() + 1);
-    backgroundShare = List.of(0.0, 0.8, 1.0).get(random.nextInt(3));
-    ownChangeShare = random.nextBoolean() ? 0 : 0.3;
+    backgroundWriteChance = List.of(0.0, 0.8, 1.0).get(random.nextInt(3));
+    writeDuringLoadChance = random.nextBoolean() ? 0 : 0.3;
     optionSeed = random.nextLong();
     server().setObserver(new ServerWatcher());
   }
 
   boolean writesInBackground() {
-    return random.nextDouble() < backgroundShare;
+    return random.nextDouble() < backgroundWriteChance;
   }
 
   boolean loadChangesItsKey() {
-    return random.nextDouble() < ownChangeShare;
+    return random.nextDouble() < writeDuringLoadChance;
   }
 
   @Override
@@ -170,8 +170,9 @@ final class ClaimWorld extends FleetWorld {
     noteIdleProcesses();
     for (Pod pod : pods) {
       ClaimApp app = app(pod);
-      if (app.cache.queuedInvalidations() > 0 || !(app.writes.isIdle() || pod.dropped)) {
-        violate(Invariant.I17, pod.name + " still has unconfirmed writes after recovery");
+      if (app.cache.queuedInvalidations() > 0
+          || !(app.writes.isIdle() || pod.droppedInvalidation)) {
+        reportViolation(Invariant.I17, pod.name + " still has unconfirmed writes after recovery");
       }
       history.checkPutsWereSent(pod);
       KEYS.forEach(app::read);
@@ -179,7 +180,8 @@ final class ClaimWorld extends FleetWorld {
     awaitAnswers();
     pause(Duration.ofHours(1));
     if (!server().snapshot().isEmpty() || server().subscriptionCount() > 0) {
-      violate(Invariant.I12, "a subscription or key is left: " + server().snapshot().keySet());
+      reportViolation(
+          Invariant.I12, "a subscription or key is left: " + server().snapshot().keySet());
     }
   }
 

@@ -51,12 +51,12 @@ final class DeleteMutations {
             "receipt-outlives-value",
             "an expiry looks like a plain delete",
             RECEIPTS,
-            "ttlMillis - LEAD_MILLIS",
-            "ttlMillis + LEAD_MILLIS"),
+            "ttlMillis - EXPIRY_MARGIN_MILLIS",
+            "ttlMillis + EXPIRY_MARGIN_MILLIS"),
         of(
             "unconfirmed-in-process",
             "callers that came during a load share its unconfirmed value",
-            ENGINE + "load/Settlement.java",
+            ENGINE + "load/LoadCompletion.java",
             "proven && confirmed && ",
             "proven && "),
         of(
@@ -87,7 +87,7 @@ final class DeleteMutations {
             "auto-confirms-all",
             "by default, a herd on a cold key loads twice",
             RECEIPTS,
-            "doubts.isInDoubt(load.flight.key())",
+            "keysInDoubt.isInDoubt(load.flight.key())",
             "true"),
         of(
             "never-leaves-receipts",

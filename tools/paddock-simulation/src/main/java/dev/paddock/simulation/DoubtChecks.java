@@ -32,7 +32,7 @@ final class DoubtChecks {
   }
 
   void run() {
-    world.arrive(0, arrival());
+    world.scheduleCall(0, arrival());
     world.awaitAnswers();
     world.writer.delete(KEY);
     for (int round = 0; round < MAX_ROUNDS; round++) {
@@ -43,12 +43,12 @@ final class DoubtChecks {
         return;
       }
     }
-    world.violate(Invariant.I43, "steady transactions still ran their methods for " + KEY);
+    world.reportViolation(Invariant.I43, "steady transactions still ran their methods for " + KEY);
   }
 
   private static boolean isDoneBy(TrafficCall call, long time) {
-    return call.missed == TrafficCall.NEVER
-        || (call.transaction == null ? call.answered : call.transaction.ended) < time;
+    return call.missedAt == TrafficCall.NEVER
+        || (call.transaction == null ? call.answeredAt : call.transaction.ended) < time;
   }
 
   /** Starts transactions steadily for about three load times, without overloading the source. */
@@ -56,7 +56,7 @@ final class DoubtChecks {
     long span = 3 * loadNanos + 10 * TrafficHistory.SLACK;
     long gap = 3 * loadNanos / 2 / Math.min(world.shape.capacity, 6);
     for (long at = 0; at < span; at += gap) {
-      world.transact(at, world.updates.reader(random), List.of(arrival()));
+      world.scheduleTransaction(at, world.updates.reader(random), List.of(arrival()));
     }
     world.pause(Duration.ofNanos(span));
   }

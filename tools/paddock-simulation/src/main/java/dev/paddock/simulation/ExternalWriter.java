@@ -86,7 +86,8 @@ final class ExternalWriter {
       }
     }
     world.scheduler.after(
-        CHECK_DELAY_NANOS, () -> oldKeys.add(pattern, isOld(key), isMissedSinceCommit(key)));
+        CHECK_DELAY_NANOS,
+        () -> oldKeys.add(pattern, isCachedValueStale(key), isMissedSinceCommit(key)));
   }
 
   /** Deletes the value but not its lease record. Does nothing on a read-only server. */
@@ -136,11 +137,11 @@ final class ExternalWriter {
   private boolean isMissedSinceCommit(String key) {
     long commit = lastCommits.getOrDefault(key, 0L);
     return world.history.of(key).calls().stream()
-        .anyMatch(call -> call.start > commit && call.missed != TrafficCall.NEVER);
+        .anyMatch(call -> call.start > commit && call.missedAt != TrafficCall.NEVER);
   }
 
   /** Returns whether Redis holds any version of the row but the committed one. */
-  boolean isOld(String key) {
+  boolean isCachedValueStale(String key) {
     TrafficCall load = world.history.loadOf(world.valueAt(key));
     return load != null && load.version != version(key);
   }

@@ -55,7 +55,7 @@ final class FailSafeRule {
 
     String got = answer.getNow("no answer");
     if (!got.equals(stale)) {
-      world.violate(Invariant.I33, "a failed load gave " + got + " instead of " + stale);
+      world.reportViolation(Invariant.I33, "a failed load gave " + got + " instead of " + stale);
     }
   }
 }

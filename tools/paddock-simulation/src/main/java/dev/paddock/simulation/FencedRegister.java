@@ -146,7 +146,8 @@ final class FencedRegister {
     KeyState state = server.state(fence);
     long now = state == null ? 0 : Long.parseLong(state.fields().getOrDefault("t", "0"));
     if (now < fenceBefore) {
-      world.violate(Invariant.I4, "the register's fence went from " + fenceBefore + " to " + now);
+      world.reportViolation(
+          Invariant.I4, "the register's fence went from " + fenceBefore + " to " + now);
     }
     fenceBefore = now;
   }
@@ -154,7 +155,7 @@ final class FencedRegister {
   void checkLinearizable() {
     String wrong = Linearizability.check(new Register(0, "", ""), history);
     if (wrong != null) {
-      world.violate(Invariant.I4, "the register's history is not linearizable: " + wrong);
+      world.reportViolation(Invariant.I4, "the register's history is not linearizable: " + wrong);
     }
   }
 }

@@ -180,7 +180,7 @@ final class FillRules {
     KeyState recordAfter = server.state(record);
     if (recordAfter != null
         && (recordAfter.ttlMillis() < 0 || recordAfter.ttlMillis() > TTL_MAX_MILLIS)) {
-      world.violate(
+      world.reportViolation(
           Invariant.I7,
           name + " left the lease record with a TTL of " + recordAfter.ttlMillis() + " ms");
     }
@@ -217,7 +217,7 @@ final class FillRules {
     boolean granting = status.equals("GRANTED") || status.equals("STALE_GRANTED");
     if (isHeld(now) && !owner.equals(holder) && !(granting && HedgeRules.isTakeover(request))) {
       if (granting) {
-        world.violate(
+        world.reportViolation(
             Invariant.I10,
             "a load was granted to "
                 + shortId(owner)
@@ -228,14 +228,14 @@ final class FillRules {
                 + " ms");
       }
       if (!owner(recordAfter).equals(holder)) {
-        world.violate(
+        world.reportViolation(
             Invariant.I5,
             "GET_OR_ACQUIRE of " + shortId(owner) + " took the lease of " + shortId(holder));
       }
     }
     if (status.equals("DEGRADED")) {
       if (degradedOwner != null && !degradedOwner.equals(owner)) {
-        world.violate(
+        world.reportViolation(
             Invariant.I10,
             "a second degraded load was granted beside one lease, to " + shortId(owner));
       }
@@ -264,12 +264,12 @@ final class FillRules {
     String mode = RedisText.arg(request, 4);
     Header header = header(valueBefore);
     if (mode.equals("NORMAL") && header != null && now < header.freshUntil) {
-      world.violate(
+      world.reportViolation(
           Invariant.I10,
           "a load was granted to " + shortId(owner) + " beside a value that is fresh");
     }
     if (now < coolDownUntil && coolDownUntil - now <= coolDownLength) {
-      world.violate(
+      world.reportViolation(
           Invariant.I10,
           "a load was granted to "
               + shortId(owner)
@@ -278,7 +278,7 @@ final class FillRules {
               + " ms");
     }
     if (now < holdOffUntil) {
-      world.violate(
+      world.reportViolation(
           Invariant.I9,
           "a load that may be stored was granted to "
               + shortId(owner)
@@ -311,11 +311,12 @@ final class FillRules {
     String before = text(valueBefore);
     String after = text(server.state(value));
     if (!after.equals(before) && !after.equals(bytes)) {
-      world.violate(Invariant.I15, "ADOPTED_FILL of " + bytes + " stored " + after);
+      world.reportViolation(Invariant.I15, "ADOPTED_FILL of " + bytes + " stored " + after);
     }
     if (before.startsWith(Values.FOREIGN)) {
       if (!after.equals(before) && !before.equals(valueAtGrant.get(grant.substring(0, 49)))) {
-        world.violate(Invariant.I9, "ADOPTED_FILL replaced " + before + ", written in mid-load");
+        world.reportViolation(
+            Invariant.I9, "ADOPTED_FILL replaced " + before + ", written in mid-load");
       }
       if (words.get(0).equals("INVALIDATED") && recordBefore != null && recordAfter == null) {
         endEpoch();
@@ -336,13 +337,13 @@ final class FillRules {
         && grantedIn != null
         && grantedIn == generation
         && recordBefore != null) {
-      world.violate(
+      world.reportViolation(
           Invariant.I10,
           "FILL of " + shortId(owner) + " was refused although nothing newer had happened");
     }
     if (!text(valueAfter).equals(text(valueBefore))) {
       if (grantedIn == null || (grantedIn != generation && grantedIn >= 0)) {
-        world.violate(
+        world.reportViolation(
             Invariant.I9,
             "FILL of "
                 + shortId(owner)
@@ -356,7 +357,7 @@ final class FillRules {
           && after != null
           && before.epoch().equals(after.epoch())
           && before.seq() > after.seq()) {
-        world.violate(
+        world.reportViolation(
             Invariant.I9,
             "FILL replaced seq " + before.seq() + " by " + after.seq() + " of the same epoch");
       }
@@ -393,7 +394,8 @@ final class FillRules {
       return;
     }
     if (recordBefore == null) {
-      world.violate(Invariant.I5, "EXTEND of " + shortId(owner) + " recreated a deleted lease");
+      world.reportViolation(
+          Invariant.I5, "EXTEND of " + shortId(owner) + " recreated a deleted lease");
     }
     long length = Long.parseLong(RedisText.arg(request, 2));
     // An extension restarts a lease that a clock jump ended, and never shortens a live one.
@@ -423,7 +425,7 @@ final class FillRules {
             || Long.parseLong(RedisText.arg(request, 1)) != 0
             || (request.args().size() > 4 && RedisText.arg(request, 4).equals("1"));
     if (needed == (recordAfter == null)) {
-      world.violate(
+      world.reportViolation(
           needed ? Invariant.I10 : Invariant.I7,
           "RELEASE of "
               + shortId(owner)
@@ -440,7 +442,7 @@ final class FillRules {
     if (!before.equals(NO_OWNER)
         && !before.equals(owner)
         && !lease(recordBefore).equals(lease(recordAfter))) {
-      world.violate(
+      world.reportViolation(
           Invariant.I5,
           name
               + " of "

@@ -72,9 +72,8 @@ final class FleetMutations {
             "the relay assumes that rows commit in the order of their ids",
             JDBC + "OutboxRelay.java",
             WorldType.OUTBOX,
-            "boolean full = rows.size() == OutboxStore.BATCH;",
-            "boolean full = false; if (state == OutboxRow.NEW) rows = rows.stream()"
-                + ".filter(row -> row.dueAt() > dueBy - writerMillis).toList();"),
+            "boolean full = rows.size() == OutboxStore.BATCH_SIZE;",
+            "boolean full = false; if (state == OutboxRow.NEW) rows = rows.stream().filter(row -> row.dueAt() > dueBy - takeoverDelayMillis).toList();"),
         Mutation.of(
             "outbox-never-repeats",
             "delivered rows are not repeated after Redis has lost writes",
@@ -94,8 +93,8 @@ final class FleetMutations {
             "a delivery invalidates without waiting for the change log",
             JDBC + "OutboxDelivery.java",
             WorldType.CHANGES,
-            "route.announce(invalidation, custom, writer).thenApply(done -> read)",
-            "{ route.announce(invalidation, custom, writer); return completedFuture(read); }"),
+            "route.logChange(invalidation, custom, writer).thenApply(done -> read)",
+            "{ route.logChange(invalidation, custom, writer); return completedFuture(read); }"),
         Mutation.of(
             "missing-log-trusted",
             "a change log that has been deleted vouches for older values",
@@ -122,7 +121,7 @@ final class FleetMutations {
             "a change log that is out of reach stops deliveries and fills",
             ENGINE + "entry/WatchedChangeLog.java",
             WorldType.CHANGES,
-            "!store.mayBeApart(target)",
+            "!store.mayBeOnOtherShard(target)",
             "true"),
         Mutation.of(
             "bypass-not-reported",
@@ -171,8 +170,8 @@ final class FleetMutations {
             "loads without a connection may take every permit",
             ENGINE + "limit/LoadLimiter.java",
             WorldType.LIMIT,
-            "reserve == null && limit.permits() > 1",
-            "reserve == null && limit.permits() < 1"),
+            "reservedLease == null && limit.permits() > 1",
+            "reservedLease == null && limit.permits() < 1"),
         Mutation.of(
             "reserved-permit-on-top",
             "the reserved permit is added to the limit",

@@ -97,8 +97,8 @@ abstract class FleetWorld extends World {
 
   void afterCommand(RedisRequest request, @Nullable Object reply) {}
 
-  static Duration lag(Pod pod, boolean byTag) {
-    return CacheSettings.lag(pod.cache().configuration(), byTag);
+  static Duration invalidationLag(Pod pod, boolean byTag) {
+    return CacheSettings.invalidationLag(pod.cache().configuration(), byTag);
   }
 
   final InMemoryRedis server() {
@@ -121,12 +121,12 @@ abstract class FleetWorld extends World {
   /** Runs until every call is answered. */
   void awaitAnswers() {
     if (!runUntil(Duration.ofMinutes(2), () -> isIdle(pods) && isIdle(closed))) {
-      violate(Invariant.I13, "a process did not start, or a call was never answered");
+      reportViolation(Invariant.I13, "a process did not start, or a call was never answered");
     }
   }
 
   private static boolean isIdle(List<Pod> group) {
-    return group.stream().allMatch(pod -> pod.isOpen() && pod.unanswered == 0);
+    return group.stream().allMatch(pod -> pod.isOpen() && pod.unansweredCalls == 0);
   }
 
   @Override
@@ -206,7 +206,8 @@ abstract class FleetWorld extends World {
     pause(Duration.ofHours(1));
     for (Pod pod : pods) {
       if (pod.machine.pendingTimers() > 0) {
-        violate(Invariant.I12, pod.name + " has " + pod.machine.pendingTimers() + " timers left");
+        reportViolation(
+            Invariant.I12, pod.name + " has " + pod.machine.pendingTimers() + " timers left");
       }
     }
   }

@@ -81,10 +81,10 @@ final class HedgeRules {
       long ranMillis = (now - grantedNanos) / 1_000_000L;
       long dueMillis = hedgeDelayMillis(hedgeArg.charAt(15) == '3') << (loadMetadata % 1000 / 10);
       if (!hedgeArg.endsWith(epoch + seq)) {
-        world.violate(
+        world.reportViolation(
             Invariant.I23, "a request for " + hedgeArg + " took over " + epoch + " " + seq);
       } else if (ranMillis < dueMillis && !mayTakeOverEarly.test(World.slot(request.client()))) {
-        world.violate(
+        world.reportViolation(
             Invariant.I23, "a load was hedged after " + ranMillis + " of " + dueMillis + " ms");
       }
     }

@@ -85,7 +85,7 @@ final class HerdChecks {
     for (int i = 0; i < callers; i++) {
       long delay = i == 0 ? 0 : random.nextLong(2 * loadNanos);
       if (world.shape.updates && !confirms) {
-        world.transact(delay, transaction(), List.of(arrival()));
+        world.scheduleTransaction(delay, transaction(), List.of(arrival()));
       } else {
         call(delay);
       }
@@ -94,7 +94,8 @@ final class HerdChecks {
     world.pause(Duration.ofNanos(TrafficHistory.SLACK));
     int loads = loadsSince(start).size();
     if (loads < 1 || loads > (confirms && callers > 1 ? 2 : 1)) {
-      world.violate(Invariant.I35, callers + " callers ran " + loads + " loads after " + cause);
+      world.reportViolation(
+          Invariant.I35, callers + " callers ran " + loads + " loads after " + cause);
     }
     checkReceipt();
   }
@@ -119,7 +120,8 @@ final class HerdChecks {
           case NEVER -> -1;
         };
     if (receipt != null && (receipt.ttlMillis() < 0 || receipt.ttlMillis() > longest)) {
-      world.violate(Invariant.I36, setting + " left a key for " + receipt.ttlMillis() + " ms");
+      world.reportViolation(
+          Invariant.I36, setting + " left a key for " + receipt.ttlMillis() + " ms");
     }
   }
 
@@ -142,12 +144,13 @@ final class HerdChecks {
             .reduce(start + due, Math::max);
     List<TrafficCall> late = loadsSince(end);
     if (!late.isEmpty()) {
-      world.violate(Invariant.I35, "a method that deletes its key still ran for " + late.get(0));
+      world.reportViolation(
+          Invariant.I35, "a method that deletes its key still ran for " + late.get(0));
     }
   }
 
   private void call(long delayNanos) {
-    world.arrive(delayNanos, arrival());
+    world.scheduleCall(delayNanos, arrival());
   }
 
   private TrafficCall.Arrival arrival() {

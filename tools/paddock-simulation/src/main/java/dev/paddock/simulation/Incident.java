@@ -121,7 +121,7 @@ record Incident(
             case ALL -> true;
           };
       int key = calls.keys == NEW_KEYS ? i : random.nextInt(calls.keys);
-      world.arrive(
+      world.scheduleCall(
           times[i],
           new Arrival(
               "call" + step.number() + "." + i,

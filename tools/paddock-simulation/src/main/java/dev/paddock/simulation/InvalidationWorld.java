@@ -61,7 +61,7 @@ final class InvalidationWorld extends FleetWorld {
       default -> source.read(pod, step);
     }
     if (cache.queuedInvalidations() > cache.configuration().maxQueuedInvalidations()) {
-      violate(Invariant.I17, pod.name + " has queued more invalidations than its limit");
+      reportViolation(Invariant.I17, pod.name + " has queued more invalidations than its limit");
     }
   }
 
@@ -80,14 +80,14 @@ final class InvalidationWorld extends FleetWorld {
                     error == null && pod.failedPuts == failedBefore
                         ? 0
                         : Duration.ofSeconds(4).toNanos(),
-                    () -> row.oracle.forgetPut(put)));
+                    () -> row.oracle.endPut(put)));
   }
 
   /** Changes the rows in the source, and then invalidates or updates the cache. */
   private void write(
       Pod pod, Source.Change change, Supplier<CompletableFuture<@Nullable Void>> send) {
     source.apply(change);
-    int queuedBefore = pod.queued;
+    int queuedBefore = pod.queuedInvalidations;
     boolean lenient = pod.cache().configuration().returnWhenQueued();
     CompletableFuture<@Nullable Void> done = pod.call(change.toString(), send.get());
     for (SourceRow row : change.rows()) {
@@ -96,10 +96,11 @@ final class InvalidationWorld extends FleetWorld {
           (nothing, error) -> {
             long version = row.oracle.guaranteedFloor(begun);
             row.raiseOwnFloor(pod, begun, version);
-            if (error == null && !(lenient && pod.queued > queuedBefore)) {
+            if (error == null && !(lenient && pod.queuedInvalidations > queuedBefore)) {
               scheduler.after(
-                  lag(pod, change.byTag()).toNanos(), () -> row.oracle.raiseFloor(begun, version));
-            } else if (error == null || !pod.dropped) {
+                  invalidationLag(pod, change.byTag()).toNanos(),
+                  () -> row.oracle.raiseFloor(begun, version));
+            } else if (error == null || !pod.droppedInvalidation) {
               queued.add(new Queued(pod, row, begun, version));
             }
             if (pods.contains(pod) && random.nextInt(4) == 0) {
@@ -118,7 +119,7 @@ final class InvalidationWorld extends FleetWorld {
 
   @Override
   void checkRecovery(long healedNanos) {
-    pause(RECOVERY.plus(lag(pods.get(0), settings.tagged)));
+    pause(RECOVERY.plus(invalidationLag(pods.get(0), settings.tagged)));
     for (Queued write : queued) {
       if (pods.contains(write.pod)) {
         write.row.oracle.raiseFloor(write.begun, write.version);

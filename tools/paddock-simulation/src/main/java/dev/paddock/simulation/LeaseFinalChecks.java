@@ -47,7 +47,7 @@ final class LeaseFinalChecks {
         () -> allOpen() && history.allAnswered() && (!servers.redlock || servers.allVote()))) {
       history.checkAllAnswered();
       if (!world.hasViolation()) {
-        world.violate(
+        world.reportViolation(
             Invariant.I6,
             "after recovery: all open " + allOpen() + ", all answered " + history.allAnswered());
       }
@@ -81,7 +81,7 @@ final class LeaseFinalChecks {
       CompletableFuture<Lease> granted = operations.acquireWithLongWait(process);
       granted.thenAccept(lease -> operations.release(process, lease, Duration.ZERO));
       if (!world.runUntil(Duration.ofSeconds(30), granted::isDone)) {
-        world.violate(Invariant.I6, process.name + " gets no lease after recovery");
+        world.reportViolation(Invariant.I6, process.name + " gets no lease after recovery");
         return;
       }
     }
@@ -95,7 +95,7 @@ final class LeaseFinalChecks {
     LeaseProcess waiter = processes.get(world.random.nextInt(processes.size()));
     CompletableFuture<Lease> first = operations.acquireWithLongWait(holder);
     if (!world.runUntil(Duration.ofSeconds(30), first::isDone)) {
-      world.violate(Invariant.I6, holder.name + " gets no lease after recovery");
+      world.reportViolation(Invariant.I6, holder.name + " gets no lease after recovery");
       return;
     }
     CompletableFuture<Lease> next = operations.acquireWithLongWait(waiter);
@@ -104,7 +104,7 @@ final class LeaseFinalChecks {
     Duration hold = Duration.ofMillis((long) Math.pow(200, world.random.nextDouble()));
     operations.release(holder, first.join(), hold);
     if (!world.runUntil(hold.plusMillis(300), next::isDone)) {
-      world.violate(
+      world.reportViolation(
           Invariant.I21,
           waiter.name + " still waits 300 ms after a hold of " + hold.toMillis() + " ms");
     }
@@ -132,7 +132,7 @@ final class LeaseFinalChecks {
       }
     }
     if (winners != 1) {
-      world.violate(Invariant.I37, winners + " processes got a lock that was free");
+      world.reportViolation(Invariant.I37, winners + " processes got a lock that was free");
     }
   }
 
@@ -161,7 +161,7 @@ final class LeaseFinalChecks {
       }
     }
     if (!left.isEmpty()) {
-      world.violate(Invariant.I12, "timers left: " + left);
+      world.reportViolation(Invariant.I12, "timers left: " + left);
     }
     servers.checkNoLeaks();
     history.checkLossesReported();

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaseHistory {
   private final World world;
   private final LeaseServers servers;
-  private final List<GrantedLease> held = new ArrayList<>();
+  private final List<GrantedLease> grantedLeases = new ArrayList<>();
   private final List<GrantedLease> alive = new ArrayList<>();
   private final List<Attempt> attempts = new ArrayList<>();
   private final Set<Long> tokens = new HashSet<>();
@@ -50,7 +50,7 @@ final class LeaseHistory {
   }
 
   void onExtended(long token) {
-    for (GrantedLease mine : held) {
+    for (GrantedLease mine : grantedLeases) {
       if (mine.lease.fencingToken() == token) {
         mine.noteExtension();
       }
@@ -61,18 +61,19 @@ final class LeaseHistory {
   BiConsumer<@Nullable LeaseOutcome, @Nullable Throwable> beginRelease(
       Lease lease, Duration delay) {
     GrantedLease mine =
-        held.stream().filter(each -> each.lease.equals(lease)).findFirst().orElseThrow();
+        grantedLeases.stream().filter(each -> each.lease.equals(lease)).findFirst().orElseThrow();
     mine.released = true;
     mine.releasedNanos = world.scheduler.now();
-    mine.holdEndNanos = Math.max(mine.holdEndNanos, world.scheduler.now() + withoutDrift(delay));
+    mine.holdEndNanos =
+        Math.max(mine.holdEndNanos, world.scheduler.now() + minusDriftMargin(delay));
     servers.allowReleaseDelay(lease.uniqueId(), delay);
     return (outcome, error) -> {
       mine.holdConfirmed = outcome == LeaseOutcome.RELEASED;
       if (error != null) {
-        world.violate(Invariant.I13, "a release failed with " + error);
+        world.reportViolation(Invariant.I13, "a release failed with " + error);
       }
       if (lease.isValid()) {
-        world.violate(Invariant.I8, lease.fencingToken() + " is valid after its release");
+        world.reportViolation(Invariant.I8, lease.fencingToken() + " is valid after its release");
       }
     };
   }
@@ -87,13 +88,13 @@ final class LeaseHistory {
 
   /** Exempts the current leases from the checks, after a fault that the guarantees don't cover. */
   void exemptCurrentLeases() {
-    held.forEach(mine -> mine.guaranteed = false);
+    grantedLeases.forEach(mine -> mine.guaranteed = false);
     // This also exempts grants whose replies are still on their way.
     lastExemptionNanos = world.scheduler.now();
   }
 
   int grants() {
-    return held.size();
+    return grantedLeases.size();
   }
 
   boolean allAnswered() {
@@ -107,13 +108,14 @@ final class LeaseHistory {
 
   /** Returns whether a live process has a valid lease. */
   boolean isHeld() {
-    return held.stream().anyMatch(mine -> !mine.process.machine.isDead() && mine.isAlive());
+    return grantedLeases.stream()
+        .anyMatch(mine -> !mine.process.machine.isDead() && mine.isAlive());
   }
 
   void checkAllAnswered() {
     for (Attempt attempt : attempts) {
       if (attempt.answerCount == 0 && !attempt.process.machine.isDead()) {
-        world.violate(
+        world.reportViolation(
             Invariant.I13, "an acquire of " + attempt.process.name + " was never answered");
       }
     }
@@ -126,7 +128,7 @@ final class LeaseHistory {
       mine.lastValidNanos = world.scheduler.now();
       int votes = servers.votesFor(mine.lease.uniqueId());
       if (votes <= servers.nodes / 2) {
-        world.violate(
+        world.reportViolation(
             Invariant.I8,
             mine.process.name
                 + " considers "
@@ -144,9 +146,9 @@ final class LeaseHistory {
 
   /** Checks that each lease was either released or reported as lost. */
   void checkLossesReported() {
-    for (GrantedLease mine : held) {
+    for (GrantedLease mine : grantedLeases) {
       if (!mine.released && !mine.lossReported && !mine.process.machine.isDead()) {
-        world.violate(
+        world.reportViolation(
             Invariant.I8,
             mine.process.name + " was never told that " + mine.lease.fencingToken() + " is lost");
       }
@@ -159,7 +161,7 @@ final class LeaseHistory {
    */
   void checkLinearizable() {
     List<Linearizability.Operation<String>> history = new ArrayList<>(grantHistory);
-    for (GrantedLease mine : held) {
+    for (GrantedLease mine : grantedLeases) {
       String id = mine.lease.uniqueId();
       history.add(
           new Linearizability.Operation<>(
@@ -170,11 +172,11 @@ final class LeaseHistory {
     }
     String wrong = Linearizability.check("", history);
     if (wrong != null) {
-      world.violate(Invariant.I1, "the history of leases is not linearizable: " + wrong);
+      world.reportViolation(Invariant.I1, "the history of leases is not linearizable: " + wrong);
     }
   }
 
-  private static long withoutDrift(Duration hold) {
+  private static long minusDriftMargin(Duration hold) {
     return hold.toNanos() * 99 / 100 - 2_000_000;
   }
 
@@ -183,14 +185,14 @@ final class LeaseHistory {
     // A Redlock server that lost a minimum hold votes again after the maximum lease time.
     boolean forgotten =
         lastDataLossNanos >= 0
-            && world.scheduler.now() - earlier.releasedNanos > withoutDrift(MAX_LEASE_TIME);
+            && world.scheduler.now() - earlier.releasedNanos > minusDriftMargin(MAX_LEASE_TIME);
     if (earlier.holdConfirmed
         && earlier.guaranteed
         && next.guaranteed
         && next.lease.isValid()
         && earlyNanos > 0
         && !(servers.redlock && forgotten)) {
-      world.violate(
+      world.reportViolation(
           Invariant.I21,
           "the minimum hold of "
               + earlier.lease.fencingToken()
@@ -252,7 +254,7 @@ final class LeaseHistory {
       boolean wasFrozen = process.machine.frozenNanos() > frozenAtAcquire;
       long late = process.machine.nanoTime() - validUntilClock;
       if (guaranteed && !wasFrozen && !released && late > 0) {
-        world.violate(
+        world.reportViolation(
             Invariant.I8,
             process.name + " was told of the loss of " + lease.fencingToken() + " too late");
       }
@@ -295,7 +297,8 @@ final class LeaseHistory {
                               + lease.get().uniqueId().substring(0, 6)
                           : "held by another"));
       if (++answerCount > 1) {
-        world.violate(Invariant.I13, "an acquire of " + process.name + " was answered twice");
+        world.reportViolation(
+            Invariant.I13, "an acquire of " + process.name + " was answered twice");
       }
       long took =
           process.machine.nanoTime()
@@ -304,7 +307,7 @@ final class LeaseHistory {
       long cap =
           waitTime.plus(process.commandTimeout.multipliedBy(servers.redlock ? 6 : 3)).toNanos();
       if (took > cap) {
-        world.violate(
+        world.reportViolation(
             Invariant.I11,
             "an acquire of "
                 + process.name
@@ -321,15 +324,15 @@ final class LeaseHistory {
     private void onGrant(Lease lease) {
       GrantedLease mine = new GrantedLease(process, lease, frozenAtStart);
       mine.guaranteed = beganNanos > lastExemptionNanos;
-      mine.holdEndNanos = beganNanos + withoutDrift(hold);
-      for (GrantedLease other : held) {
+      mine.holdEndNanos = beganNanos + minusDriftMargin(hold);
+      for (GrantedLease other : grantedLeases) {
         checkHoldIsOver(other, mine);
         if (other.guaranteed
             && mine.guaranteed
             && other.isAlive()
             && lease.isValid()
             && !other.process.machine.isDead()) {
-          world.violate(
+          world.reportViolation(
               Invariant.I1,
               "two leases are valid: "
                   + other.lease.fencingToken()
@@ -344,19 +347,19 @@ final class LeaseHistory {
       long token = lease.fencingToken();
       boolean certain = servers.redlock || !world.plan.has(Kind.SERVER_STEP);
       if (certain && !tokens.add(token)) {
-        world.violate(Invariant.I2, "token " + token + " was granted twice");
+        world.reportViolation(Invariant.I2, "token " + token + " was granted twice");
       }
       if (certain && token <= highestAtStart) {
-        world.violate(
+        world.reportViolation(
             Invariant.I3, "token " + token + " after " + highestAtStart + " had been returned");
       }
       if (token <= ownHighestAtStart) {
-        world.violate(
+        world.reportViolation(
             Invariant.I3, process.name + " got token " + token + " after " + ownHighestAtStart);
       }
       highestTokens.merge(process, token, Math::max);
       highestToken = Math.max(highestToken, token);
-      held.add(mine);
+      grantedLeases.add(mine);
       alive.add(mine);
       lease.onLost(mine::onLost);
       grantHistory.add(

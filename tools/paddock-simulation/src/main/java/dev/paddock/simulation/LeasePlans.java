@@ -44,7 +44,7 @@ final class LeasePlans {
       long seed, SplittableRandom random, int processes, int nodes, boolean redlock) {
     Plan plan = Plan.generate(random.split(), OPERATIONS, FAULTS, processes, nodes);
     if (redlock && new SplittableRandom(~seed).nextInt(4) == 0) {
-      plan = RollingOutage.before(plan, random.split(), processes, nodes);
+      plan = RollingOutage.prependTo(plan, random.split(), processes, nodes);
     }
     return plan;
   }

@@ -86,7 +86,7 @@ final class LeaseRules {
     if (after != null
         && (after.ttlMillis() < 0
             || (after.ttlMillis() > ttlMaxMillis.applyAsLong(owner(after)) && !clockJumped))) {
-      world.violate(
+      world.reportViolation(
           Invariant.I7, name + " left the lease with a TTL of " + after.ttlMillis() + " ms");
     }
     if (request.args().isEmpty() || name.endsWith("INSPECT")) {
@@ -112,7 +112,7 @@ final class LeaseRules {
             || after == null
             || before == null
             || after.ttlMillis() != before.ttlMillis())) {
-      world.violate(
+      world.reportViolation(
           Invariant.I5,
           name
               + " of "
@@ -125,7 +125,7 @@ final class LeaseRules {
     String status = words.get(0);
     if (name.endsWith("_EXTEND")) {
       if (status.equals("EXTENDED") && !previous.equals(owner)) {
-        world.violate(
+        world.reportViolation(
             Invariant.I5, "an extension of " + shortId(owner) + " recreated a deleted lease");
       }
       if (status.equals("EXTENDED") && owner.equals(holder) && after != null) {
@@ -141,7 +141,7 @@ final class LeaseRules {
       }
     } else if (name.endsWith("_ACQUIRE") && status.equals("GRANTED")) {
       if (holder != null && !holder.equals(owner) && now < deadlineMillis) {
-        world.violate(
+        world.reportViolation(
             Invariant.I1,
             "the lease was granted to "
                 + shortId(owner)
@@ -155,7 +155,8 @@ final class LeaseRules {
       if (token.chars().allMatch(c -> c >= '0' && c <= '9')) {
         checkToken(owner, previous, Long.parseLong(token));
       } else {
-        world.violate(Invariant.I3, "the server granted a token that is not a number: " + token);
+        world.reportViolation(
+            Invariant.I3, "the server granted a token that is not a number: " + token);
       }
       holder = owner;
       if (after != null) {
@@ -170,7 +171,7 @@ final class LeaseRules {
     }
     // Tokens may go back if the server both lost its counter and had a clock jump.
     if (token <= highestToken && !(dataLost && clockJumped)) {
-      world.violate(
+      world.reportViolation(
           token == highestToken ? Invariant.I2 : Invariant.I3,
           "the server granted token " + token + " after " + highestToken);
     }

@@ -184,11 +184,11 @@ final class LeaseServers {
   void checkNoLeaks() {
     for (int i = 0; i < nodes; i++) {
       if (servers.get(i).subscriptionCount() > 0) {
-        world.violate(Invariant.I12, "subscriptions left on server " + i);
+        world.reportViolation(Invariant.I12, "subscriptions left on server " + i);
       }
       LeaseRules checker = rules.get(i);
       if (checker != null && !checker.holderNow().isEmpty()) {
-        world.violate(Invariant.I12, "a lease is left on server " + i);
+        world.reportViolation(Invariant.I12, "a lease is left on server " + i);
       }
     }
   }

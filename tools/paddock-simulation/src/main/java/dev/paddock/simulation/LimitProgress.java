@@ -115,17 +115,17 @@ final class LimitProgress {
 
   private void checkOutage() {
     Duration length = Duration.ofSeconds(2);
-    world.count.takePeak();
-    world.count.exemptFor(length);
+    world.loadCounter.takePeak();
+    world.loadCounter.exemptFor(length);
     world.server().setInterceptor(request -> RequestFate.NOT_SENT);
     List<CompletableFuture<?>> calls = new ArrayList<>();
     world.pods.forEach(
         pod -> IntStream.rangeClosed(0, permits).forEach(i -> calls.add(get(pod, QUERY_TIME))));
     expect(calls, length, "loads without Redis");
-    int peak = world.count.takePeak();
+    int peak = world.loadCounter.takePeak();
     // Each process needs at least one permit.
     if (peak > Math.max(permits, FleetWorld.PROCESSES)) {
-      world.violate(
+      world.reportViolation(
           Invariant.I19, "without Redis, the shares of " + permits + " permits add up to " + peak);
     }
     world.server().setInterceptor(request -> RequestFate.DELIVERED);
@@ -134,7 +134,8 @@ final class LimitProgress {
   private void expect(List<CompletableFuture<?>> calls, Duration limit, String what) {
     CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
     if (!world.runUntil(limit, all::isDone) || all.isCompletedExceptionally()) {
-      world.violate(Invariant.I20, what + " did not succeed within " + limit.toMillis() + " ms");
+      world.reportViolation(
+          Invariant.I20, what + " did not succeed within " + limit.toMillis() + " ms");
     }
   }
 

@@ -101,7 +101,8 @@ final class LimitRules {
             .filter(other -> other.loadStart <= load.loadStart && load.loadStart < other.loadEnd)
             .toList();
     if (running.size() > limit.permits()) {
-      world.violate(Invariant.I19, "the limit is " + limit.permits() + ", but " + running + " ran");
+      world.reportViolation(
+          Invariant.I19, "the limit is " + limit.permits() + ", but " + running + " ran");
     }
   }
 
@@ -112,27 +113,29 @@ final class LimitRules {
     long longest = LONGEST_CALL_TIMEOUTS * timeout + 2 * extra;
     for (TrafficCall call : history.calls) {
       long now = call.start;
-      if (Math.min(call.answered, end) > Math.max(noticed, now + longest)) {
-        world.violate(Invariant.I44, call + " took " + millis(call.answered - now));
+      if (Math.min(call.answeredAt, end) > Math.max(noticed, now + longest)) {
+        world.reportViolation(Invariant.I44, call + " took " + millis(call.answeredAt - now));
       } else if (noticed <= now && now < end) {
         long inProgress = history.inProgressAt(now);
         long since = now - IN_PROGRESS_TIMEOUTS * timeout - extra;
         if (inProgress > count(other -> since < other.start && other.start <= now)) {
-          world.violate(Invariant.I44, inProgress + " calls were in progress at " + millis(now));
+          world.reportViolation(
+              Invariant.I44, inProgress + " calls were in progress at " + millis(now));
         }
       }
     }
   }
 
   private void checkRejected(TrafficCall call) {
-    long now = call.answered;
-    if (now - call.missed < TrafficWorld.MAX_WAIT.toNanos() - SLACK
+    long now = call.answeredAt;
+    if (now - call.missedAt < TrafficWorld.MAX_WAIT.toNanos() - SLACK
         && !mayHaveFoundQueueFull(call)
         && !keepsTimingOut(call, load -> sharesCache(load, call))
-        && !hasOutlastedOtherCaches(call)
+        && !waitedThroughOtherCachesTimeouts(call)
         && !mayShareOverload(call)) {
-      world.violate(
-          Invariant.I45, call + " failed after " + millis(now - call.missed) + ": " + call.answer);
+      world.reportViolation(
+          Invariant.I45,
+          call + " failed after " + millis(now - call.missedAt) + ": " + call.answer);
     }
   }
 
@@ -140,8 +143,8 @@ final class LimitRules {
   private boolean mayShareOverload(TrafficCall call) {
     SharingRules sharing = new SharingRules(world, history.of(call.arrival.key()));
     return !(call.answer instanceof TooManyLoadsException)
-        && (sharing.mayBeOverloaded(call, call.answered)
-            || sharing.mayBeOverloaded(call, call.answered - 1));
+        && (sharing.mayBeOverloaded(call, call.answeredAt)
+            || sharing.mayBeOverloaded(call, call.answeredAt - 1));
   }
 
   /**
@@ -149,14 +152,14 @@ final class LimitRules {
    * A cancelled caller counts for 100 ms after its cancellation or its miss, whichever is later.
    */
   private boolean mayHaveFoundQueueFull(TrafficCall call) {
-    long now = call.answered;
+    long now = call.answeredAt;
     return limit.maxQueued()
         <= count(
             other ->
                 sharesCache(other, call)
                     && !other.equals(call)
-                    && other.missed <= now
-                    && Math.max(other.missed, other.waitEnd())
+                    && other.missedAt <= now
+                    && Math.max(other.missedAt, other.waitEnd())
                             + (other.awaitedResult() ? SLACK : SECOND / 10 + SLACK)
                         >= now);
   }
@@ -166,8 +169,8 @@ final class LimitRules {
         && limit.cacheOf(one.arrival.key()) == limit.cacheOf(other.arrival.key());
   }
 
-  private boolean hasOutlastedOtherCaches(TrafficCall call) {
-    return call.answered - call.missed >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - SLACK
+  private boolean waitedThroughOtherCachesTimeouts(TrafficCall call) {
+    return call.answeredAt - call.missedAt >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - SLACK
         && keepsTimingOut(call, call::sharesProcess);
   }
 
@@ -175,7 +178,7 @@ final class LimitRules {
   private boolean keepsTimingOut(TrafficCall call, Predicate<TrafficCall> selected) {
     List<TrafficCall> own =
         loads.stream()
-            .filter(load -> selected.test(load) && load.loadEnd <= call.answered)
+            .filter(load -> selected.test(load) && load.loadEnd <= call.answeredAt)
             .sorted(Comparator.comparingLong(load -> load.loadEnd))
             .toList();
     int[] timeouts =
@@ -186,7 +189,7 @@ final class LimitRules {
     }
     boolean recovered =
         own.stream().skip(timeouts[last]).anyMatch(load -> load.ending == Ending.VALUE);
-    long since = call.answered - own.get(timeouts[last]).loadEnd;
+    long since = call.answeredAt - own.get(timeouts[last]).loadEnd;
     return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + SLACK;
   }
 
@@ -217,7 +220,8 @@ final class LimitRules {
     // With a single permit, a process often has to wait for a slow load of its own.
     int oneIn = limit.permits() >= 2 * world.shape.processes ? 5 : 2;
     if (oneIn * failed > healthy.size()) {
-      world.violate(Invariant.I46, failed + " of " + healthy.size() + " healthy keys failed");
+      world.reportViolation(
+          Invariant.I46, failed + " of " + healthy.size() + " healthy keys failed");
     }
   }
 

@@ -30,7 +30,7 @@ final class LimitWorld extends FleetWorld {
   static final int PLAIN = 2;
 
   final LoadLimit limit;
-  final LoadCounter count;
+  final LoadCounter loadCounter;
   private final int keys;
   private final boolean nesting;
 
@@ -41,7 +41,7 @@ final class LimitWorld extends FleetWorld {
             "source",
             random.nextInt(1, random.nextBoolean() ? 3 : 7),
             random.nextBoolean() ? LoadLimit.DEFAULT_LEASE_TIME : choices.millis(200, 1_000));
-    count = new LoadCounter(this, limit);
+    loadCounter = new LoadCounter(this, limit);
     keys = random.nextBoolean() ? 8 : 1_000;
     nesting = random.nextInt(4) > 0;
   }
@@ -147,7 +147,7 @@ final class LimitWorld extends FleetWorld {
   /** Queries the source for a loader, and then runs the rest of the load. */
   CompletableFuture<?> query(
       Pod pod, String what, Duration time, boolean nested, Supplier<CompletableFuture<?>> rest) {
-    LoadCounter.Load load = count.begin(pod, what, time, nested);
+    LoadCounter.Load load = loadCounter.begin(pod, what, time, nested);
     var scope = LoadLimit.currentScope();
     CompletableFuture<Boolean> queried = new CompletableFuture<>();
     scheduler.after(
@@ -161,7 +161,8 @@ final class LimitWorld extends FleetWorld {
     if (RedisText.name(request).equals("PERMITS")) {
       for (Pod pod : pods) {
         if (pod.client.equals(request.client())) {
-          count.recordRenewal(pod, Long.parseLong(RedisText.arg(request, 0).split(" ", 3)[1]));
+          loadCounter.recordRenewal(
+              pod, Long.parseLong(RedisText.arg(request, 0).split(" ", 3)[1]));
         }
       }
     }
@@ -169,13 +170,13 @@ final class LimitWorld extends FleetWorld {
 
   @Override
   void onDataLost(int server, boolean rolledBack) {
-    count.permitsLost();
+    loadCounter.permitsLost();
   }
 
   @Override
   void checkRecovery(long healedNanos) {
     pause(Duration.ofSeconds(10));
-    runUntil(Duration.ofMinutes(1), count::isIdle);
+    runUntil(Duration.ofMinutes(1), loadCounter::isIdle);
     // Skip the progress checks if a per-process limit would be the bottleneck.
     if (!hasViolation() && !choices.used().contains("Builder.maxConcurrentLoads")) {
       new LimitProgress(this).check();

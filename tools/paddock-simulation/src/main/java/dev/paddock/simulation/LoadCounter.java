@@ -92,7 +92,7 @@ final class LoadCounter {
     pod.trace(
         () -> "queries " + description + " for " + query.toMillis() + " ms; counted: " + counted);
     if (counted.size() > limit.permits()) {
-      world.violate(
+      world.reportViolation(
           Invariant.I19, "the limit is " + limit.permits() + ", but the source runs " + counted);
     }
     return load;

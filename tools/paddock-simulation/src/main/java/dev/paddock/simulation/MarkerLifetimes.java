@@ -51,7 +51,7 @@ final class MarkerLifetimes {
     CompletableFuture<Lookup<String>> found = pod.cache().lookupAsync(key);
     await(pod, "lookup " + key, found);
     if (found.isDone() && found.join().isMissing() == present) {
-      world.violate(
+      world.reportViolation(
           Invariant.I16, "the " + key + " value is " + (present ? "missing " : "served ") + when);
     }
   }

@@ -318,14 +318,14 @@ record Mutation(
         of(
             "late-callers-served",
             "a caller that came during a load gets its value, whatever happened meanwhile",
-            ENGINE + "load/Settlement.java",
+            ENGINE + "load/LoadCompletion.java",
             WorldType.CACHE,
             "(shares ? served : again).add(call);",
             "served.add(call);"),
         of(
             "answered-before-removal",
             "a load answers its callers while it can still be joined",
-            ENGINE + "load/Settlement.java",
+            ENGINE + "load/LoadCompletion.java",
             WorldType.CACHE,
             "    flight.finish();\n    for (Call<K, V> call : served)",
             "    table.cache.engine().schedule(() -> parts.serial().execute(flight::finish), 1_000_000L);\n"
@@ -362,7 +362,7 @@ record Mutation(
         of(
             "late-callers-past-barrier",
             "a caller that came during a load gets its value, despite a tag invalidation",
-            ENGINE + "load/Settlement.java",
+            ENGINE + "load/LoadCompletion.java",
             WorldType.TAGS,
             " && load.mayShare(request)",
             ""),
@@ -399,7 +399,7 @@ record Mutation(
             "a refresh stores the value without the tags that it had",
             ENGINE + "load/LoadAttempt.java",
             WorldType.MIXED,
-            "replaced, inherit)",
+            "oldEntry, inherit)",
             "null, inherit)"),
         of(
             "refresh-unchecked",
@@ -413,14 +413,14 @@ record Mutation(
             "a call rejects its stale value once its tag check has aged",
             ENGINE + "load/Call.java",
             WorldType.MIXED,
-            "startNanos, hasPassed(entry))",
+            "startNanos, hasCheckedTagsOf(entry))",
             "startNanos, false)"),
         of(
             "deleted-row-stays",
             "a reload that finds nothing leaves the old value",
             ENGINE + "load/LoadAttempt.java",
             WorldType.MIXED,
-            "replaced != null && obsolete",
+            "oldEntry != null && obsolete",
             "false"),
         of(
             "near-despite-changes",

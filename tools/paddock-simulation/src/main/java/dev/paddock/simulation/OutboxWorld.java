@@ -115,10 +115,10 @@ class OutboxWorld extends FleetWorld {
         };
     SimulatedOutbox.Transaction transaction = outbox(pod).insert(invalidations);
     pod.trace(() -> "inserts " + change);
-    pod.unanswered++;
+    pod.unansweredCalls++;
     pod.machine.schedule(
         () -> {
-          pod.unanswered--;
+          pod.unansweredCalls--;
           if (isDatabaseDown() || random.nextInt(8) == 0) {
             pod.trace(() -> "rolls back " + change);
           } else {
@@ -147,7 +147,8 @@ class OutboxWorld extends FleetWorld {
                 row.raiseOwnFloor(pod, begun, begun.version());
                 if (confirmed) {
                   scheduler.after(
-                      lag(pod, change.byTag()).toNanos(), () -> row.oracle.onWriteSucceeded(begun));
+                      invalidationLag(pod, change.byTag()).toNanos(),
+                      () -> row.oracle.onWriteSucceeded(begun));
                 }
               });
     }
@@ -183,11 +184,11 @@ class OutboxWorld extends FleetWorld {
     pause(RECOVERY.minusNanos(scheduler.now() - recovered));
     checkFreshness();
     if (!runUntil(RETENTION.plus(RECOVERY), () -> table.size() == 0)) {
-      violate(Invariant.I12, table.size() + " outbox rows outlive their retention");
+      reportViolation(Invariant.I12, table.size() + " outbox rows outlive their retention");
     }
     for (Pod pod : pods) {
       if (!runUntil(RECOVERY, () -> outbox(pod).state().backlog() == 0)) {
-        violate(Invariant.I18, pod.name + " reports a backlog for an empty table");
+        reportViolation(Invariant.I18, pod.name + " reports a backlog for an empty table");
       }
       outbox(pod).close();
     }

@@ -11,7 +11,7 @@ import java.util.List;
 /** Mutations of the wait for a permit. */
 final class PermitMutations {
   private static final String POLICY = ENGINE + "load/WaitPolicy.java";
-  private static final String WASTED = ENGINE + "limit/WastedTime.java";
+  private static final String WASTED = ENGINE + "limit/TimeoutBalance.java";
 
   private PermitMutations() {}
 
@@ -25,7 +25,7 @@ final class PermitMutations {
             "permit-wait-never-ends",
             "a call waits for a permit although it would have timed out long ago",
             POLICY,
-            "wasted.hasOutlasted(call.firstStartNanos(), 1)",
+            "timeoutBalance.hasOutlasted(call.firstStartNanos(), 1)",
             "false"),
         of(
             "queued-callers-stay",
@@ -43,13 +43,13 @@ final class PermitMutations {
             "one-timeout-ends-wait",
             "a single timeout ends the wait for a permit",
             POLICY,
-            "!wasted.reaches(2)",
-            "!wasted.reaches(1)"),
+            "!timeoutBalance.reaches(2)",
+            "!timeoutBalance.reaches(1)"),
         of(
             "caches-count-alone",
             "a cache ignores the timeouts of the other caches on its limit",
             POLICY,
-            "limiter.wasted.reaches(2)",
+            "limiter.timeoutBalance.reaches(2)",
             "false"),
         of(
             "shared-wait-too-short",
@@ -67,26 +67,26 @@ final class PermitMutations {
             "timeouts-never-lapse",
             "an idle process remembers an outage forever",
             WASTED,
-            "IDLE_TIMEOUTS = 10;",
-            "IDLE_TIMEOUTS = 10_000;"),
+            "IDLE_EXPIRY_FACTOR = 10;",
+            "IDLE_EXPIRY_FACTOR = 10_000;"),
         of(
             "old-timeouts-add-up",
             "one timeout revives an outage that has long ended",
             WASTED,
-            "isRecent() ? wasted : 0",
-            "wasted"),
+            "isRecent() ? netTimeouts : 0",
+            "netTimeouts"),
         of(
             "healthy-keys-leave",
             "a key that has not timed out leaves the queue as soon as a slow one",
             POLICY,
-            "&& recent.isTimingOut(call.storeKey)",
+            "&& recentUnstored.isTimingOut(call.storeKey)",
             ""),
         of(
             "recovery-unnoticed",
             "calls give up long after their process has loaded a value again",
             WASTED,
-            "RECOVERY_TIMEOUTS = 2;",
-            "RECOVERY_TIMEOUTS = 10;"),
+            "RECOVERY_EXPIRY_FACTOR = 2;",
+            "RECOVERY_EXPIRY_FACTOR = 10;"),
         of(
             "permit-wait-too-short",
             "a healthy key does not wait for a permit while others time out",
@@ -97,14 +97,14 @@ final class PermitMutations {
             "slow-keys-queue",
             "a key that has timed out queues as long as a healthy one",
             POLICY,
-            "wasted.reaches(WastedTime.MAX_TIMEOUTS)",
+            "timeoutBalance.reaches(TimeoutBalance.MAX_TIMEOUTS)",
             "false"),
         of(
             "other-arguments-queue",
             "a key that has timed out still queues for callers with other arguments",
             POLICY,
-            "&& recent.isTimingOut(call.storeKey)",
-            "&& recent.failureFor(call) != null && recent.failureFor(call).isFor(call.claimant())"),
+            "&& recentUnstored.isTimingOut(call.storeKey)",
+            "&& recentUnstored.failureFor(call) != null && recentUnstored.failureFor(call).isFor(call.claimant())"),
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",

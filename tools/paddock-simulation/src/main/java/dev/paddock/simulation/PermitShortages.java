@@ -67,6 +67,6 @@ final class PermitShortages {
 
   /** Returns whether a call may have waited for a permit, or for a load that did. */
   boolean mayHaveDelayed(TrafficCall call) {
-    return call.missed != NEVER && overlaps(call.missed, call.waitEnd());
+    return call.missedAt != NEVER && overlaps(call.missedAt, call.waitEnd());
   }
 }

@@ -34,13 +34,13 @@ final class Pod {
   final List<Cache<String, String>> caches = new ArrayList<>();
 
   /** When a read last failed to reach Redis, and so may have missed another process's write. */
-  long degradedNanos = -1;
+  long lastReadFailureNanos = -1;
 
   /** The number of failed invalidations that were queued for replay or overflowed the queue. */
-  int queued;
+  int queuedInvalidations;
 
   /** Whether the process has reported an invalidation that it will not replay. */
-  boolean dropped;
+  boolean droppedInvalidation;
 
   /** Whether the replay queue has ever overflowed. */
   boolean overflowed;
@@ -49,7 +49,7 @@ final class Pod {
   String client = "";
 
   int failedPuts;
-  int unanswered;
+  int unansweredCalls;
   private final FleetWorld world;
   private @Nullable RedisTransport connection;
   private @Nullable Paddock paddock;
@@ -112,16 +112,16 @@ final class Pod {
     trace(event::toString);
     if (event instanceof CacheEvent.OutageServed
         || (event instanceof CacheEvent.StoreFailed failed && READS.contains(failed.operation()))) {
-      degradedNanos = world.scheduler.now();
+      lastReadFailureNanos = world.scheduler.now();
     }
     if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
       failedPuts++;
     } else if (event instanceof CacheEvent.InvalidationQueued) {
-      queued++;
+      queuedInvalidations++;
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow) {
-      queued++;
+      queuedInvalidations++;
       overflowed = true;
-      dropped |= !overflow.cleared();
+      droppedInvalidation |= !overflow.cleared();
     }
   }
 
@@ -132,10 +132,10 @@ final class Pod {
   /** Traces a call, which must be answered by the end of the run. */
   <T extends @Nullable Object> CompletableFuture<T> call(String what, CompletableFuture<T> answer) {
     trace(() -> what);
-    unanswered++;
+    unansweredCalls++;
     return answer.whenComplete(
         (value, error) -> {
-          unanswered--;
+          unansweredCalls--;
           trace(() -> what + " is answered: " + (error == null ? value : error));
         });
   }

@@ -72,7 +72,8 @@ final class PoolDeadlockCheck {
     }
     CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
     if (!world.runUntil(TIMEOUT, all::isDone) || all.isCompletedExceptionally()) {
-      world.violate(Invariant.I20, "the load limit and a connection pool wait for each other");
+      world.reportViolation(
+          Invariant.I20, "the load limit and a connection pool wait for each other");
     }
     world.awaitAnswers();
   }

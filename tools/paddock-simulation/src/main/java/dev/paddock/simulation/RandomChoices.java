@@ -107,20 +107,22 @@ final class RandomChoices {
   }
 
   /** Decides at random whether to call an API method, named as {@code Type.method}. */
-  boolean chance(String method) {
+  boolean shouldUse(String method) {
     boolean on = random.nextDouble() < chances.getOrDefault(method, defaultChance);
     if (on) {
-      use(method);
+      recordUse(method);
     }
     return on;
   }
 
-  /** Like {@link #chance}, for a method that would hide other behavior if it were called often. */
-  boolean rareChance(String method) {
-    return random.nextInt(4) == 0 && chance(method);
+  /**
+   * Like {@link #shouldUse}, for a method that would hide other behavior if it were called often.
+   */
+  boolean shouldUseRarely(String method) {
+    return random.nextInt(4) == 0 && shouldUse(method);
   }
 
-  void use(String method) {
+  void recordUse(String method) {
     used.add(method);
   }
 

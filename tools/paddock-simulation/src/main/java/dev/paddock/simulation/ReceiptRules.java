@@ -109,7 +109,7 @@ final class ReceiptRules {
     if (reply.get(0).equals("GRANTED") && !missing && (!replaces || reply.get(6).endsWith("C"))) {
       confirmingLoads += confirmingLoads < MAX_CONFIRMING_LOADS ? 1 : 0;
       if (!unconfirmed) {
-        world.violate(Invariant.I35, "a load was granted beside " + world.valueAt(key));
+        world.reportViolation(Invariant.I35, "a load was granted beside " + world.valueAt(key));
       }
     }
   }
@@ -118,11 +118,12 @@ final class ReceiptRules {
     // The key may come into doubt during the load.
     boolean allowed =
         (then.confirmable || load.mayWrite())
-            && doubts.mayBeInDoubt(load.arrival.process(), load.missed, world.scheduler.now());
+            && doubts.mayBeInDoubt(load.arrival.process(), load.missedAt, world.scheduler.now());
     if (load.unconfirmed && !allowed) {
-      world.violate(Invariant.I35, "the value of " + load + " was left unconfirmed for no reason");
+      world.reportViolation(
+          Invariant.I35, "the value of " + load + " was left unconfirmed for no reason");
     } else if (!load.unconfirmed && then.confirmable && then.inDoubt) {
-      world.violate(Invariant.I42, "the value of " + load + " needs no confirmation");
+      world.reportViolation(Invariant.I42, "the value of " + load + " needs no confirmation");
     }
   }
 

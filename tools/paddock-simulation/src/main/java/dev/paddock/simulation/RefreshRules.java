@@ -33,7 +33,7 @@ final class RefreshRules {
         && RedisText.words(reply).get(0).equals("STALE_GRANTED")) {
       expiries.put(owner(request), now + before.ttlMillis());
       if (before.ttlMillis() > world.longestWindowMillis() + 3) {
-        world.violate(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
+        world.reportViolation(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
       }
     } else if (name.equals("ADOPTED_REVOKE")) {
       // The refresh evicted its own key, so it may store its result although the value is gone.
@@ -41,7 +41,8 @@ final class RefreshRules {
     } else if (name.equals("ADOPTED_FILL") && before == null && after != null) {
       long early = expiries.getOrDefault(owner(request), now) - now;
       if (early > 1 && !world.plan.has(Kind.SERVER_STEP)) {
-        world.violate(Invariant.I24, "a refresh restored a value that had " + early + " ms left");
+        world.reportViolation(
+            Invariant.I24, "a refresh restored a value that had " + early + " ms left");
       }
     }
   }

@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 final class RollingOutage {
   private RollingOutage() {}
 
-  static Plan before(Plan rest, SplittableRandom random, int processes, int servers) {
+  static Plan prependTo(Plan rest, SplittableRandom random, int processes, int servers) {
     Plan plan = new Plan(rest.steps().stream().map(step -> step.delayed(1_000_000)).toList());
     int holder = random.nextInt(processes);
     int contender = (holder + 1) % processes;

@@ -54,7 +54,8 @@ final class SharingRules {
   private void checkAnswer(TrafficCall call) {
     if (call.ranLoad()) {
       if (!Objects.equals(call.answer, call.outcome)) {
-        world.violate(Invariant.I25, call + " got " + call.answer + ", not its own outcome");
+        world.reportViolation(
+            Invariant.I25, call + " got " + call.answer + ", not its own outcome");
       }
       return;
     }
@@ -71,19 +72,20 @@ final class SharingRules {
       checkSharedFailure(call, from);
     } else if (from == null
         || from.ending != Ending.VALUE
-        || from.released > call.answered
+        || from.releasedAt > call.answeredAt
         || !from.sharesTenant(call)) {
-      world.violate(Invariant.I25, call + " got " + call.answer + " from " + from);
-    } else if (!world.shape.tenants
-        && history.isFaultFree(call.answered)
+      world.reportViolation(Invariant.I25, call + " got " + call.answer + " from " + from);
+    } else if (!world.shape.hasTenants
+        && history.isFaultFree(call.answeredAt)
         && key.isOutdated(from, call.start - 1)) {
-      world.violate(Invariant.I9, call + " got the outdated " + call.answer);
+      world.reportViolation(Invariant.I9, call + " got the outdated " + call.answer);
     } else if (from.detectsDeletes
-        && call.missed != TrafficCall.NEVER
-        && history.isFaultFree(call.answered)
-        && !key.isRevoked(from.released, call.answered)
+        && call.missedAt != TrafficCall.NEVER
+        && history.isFaultFree(call.answeredAt)
+        && !key.isRevoked(from.releasedAt, call.answeredAt)
         && key.isDeleted(from.loadStart, call.start - 1)) {
-      world.violate(Invariant.I34, call + " got " + call.answer + ", which a delete has outdated");
+      world.reportViolation(
+          Invariant.I34, call + " got " + call.answer + ", which a delete has outdated");
     }
   }
 
@@ -93,17 +95,18 @@ final class SharingRules {
    */
   private void checkShared(TrafficCall call) {
     List<TrafficCall> here =
-        key.otherLoads(call, call.missed, call.loadStart).filter(call::sharesProcess).toList();
+        key.otherLoads(call, call.missedAt, call.loadStart).filter(call::sharesProcess).toList();
     if (history.redisAlwaysAnswered
-        && !world.shape.tenants
+        && !world.shape.hasTenants
         && here.size() == 1
         && here.get(0).ending == Ending.VALUE
-        && here.get(0).loadStart > call.missed
-        && here.get(0).released < call.loadStart
+        && here.get(0).loadStart > call.missedAt
+        && here.get(0).releasedAt < call.loadStart
         && key.otherLoads(call, 0, call.loadStart).noneMatch(TrafficCall::yieldedNoValue)
         && here.get(0).transaction == null
         && !mayHaveAskedBeforeEnd(call, here.get(0))) {
-      world.violate(Invariant.I25, call + " loaded instead of sharing " + here.get(0).outcome);
+      world.reportViolation(
+          Invariant.I25, call + " loaded instead of sharing " + here.get(0).outcome);
     }
   }
 
@@ -113,7 +116,7 @@ final class SharingRules {
    */
   private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
     return history.isFaultFree(call.loadStart)
-        && call.loadStart - load.released <= SLACK
+        && call.loadStart - load.releasedAt <= SLACK
         && (key.isInvalidated(load, call.loadStart) || WaitingRules.mayHedge(call, load));
   }
 
@@ -121,22 +124,23 @@ final class SharingRules {
     // During a Redis fault, loads may queue without a shortage being recorded.
     boolean queued =
         world.shortages.mayHaveDelayed(call)
-            || (world.limit != null && !history.isFaultFree(call.answered));
+            || (world.limit != null && !history.isFaultFree(call.answeredAt));
     // A caller may leave the queue just as another load ends.
-    List<TrafficCall> streak = timeoutStreak(call, call.answered - (queued ? SLACK : 0), false);
+    List<TrafficCall> streak = timeoutStreak(call, call.answeredAt - (queued ? SLACK : 0), false);
     Invariant invariant = queued ? Invariant.I47 : Invariant.I28;
-    if (world.shape.tenants
+    if (world.shape.hasTenants
         || !from.sharesProcess(call)
         || from.arrival.user() != call.arrival.user()) {
-      world.violate(invariant, call + " got the failure of another caller, " + from);
+      world.reportViolation(invariant, call + " got the failure of another caller, " + from);
     } else if (call.transaction != null && from.transaction == null) {
-      world.violate(invariant, call + " has a connection, but got the failure of " + from);
+      world.reportViolation(invariant, call + " has a connection, but got the failure of " + from);
     } else if (!queued
         && !isOverload(streak)
-        && !isOverload(timeoutStreak(call, call.answered - 1, false))) {
-      world.violate(Invariant.I28, call + " got a failure after " + streak.size() + " timeouts");
+        && !isOverload(timeoutStreak(call, call.answeredAt - 1, false))) {
+      world.reportViolation(
+          Invariant.I28, call + " got a failure after " + streak.size() + " timeouts");
     } else if (!streak.isEmpty() && from.loadEnd < streak.get(streak.size() - 1).loadEnd - SLACK) {
-      world.violate(invariant, call + " got the failure of " + from + ", not the latest");
+      world.reportViolation(invariant, call + " got the failure of " + from + ", not the latest");
     }
   }
 
@@ -147,7 +151,7 @@ final class SharingRules {
 
   /** Returns whether the call's process may consider the source overloaded at that time. */
   boolean mayBeOverloaded(TrafficCall call, long time) {
-    return !world.shape.tenants && isOverload(timeoutStreak(call, time, false));
+    return !world.shape.hasTenants && isOverload(timeoutStreak(call, time, false));
   }
 
   /**
@@ -161,14 +165,14 @@ final class SharingRules {
     long until = time;
     for (int i = key.loads().size() - 1; i >= 0; i--) {
       TrafficCall load = key.loads().get(i);
-      if (load.released > time
+      if (load.releasedAt > time
           || load.ending == Ending.CANCELLED
           || !(strict || load.sharesProcess(call))) {
         continue;
       }
       if (load.ending != Ending.TIMED_OUT) {
         // Other processes learn of this outcome after a short delay.
-        streak.removeIf(timeout -> strict && timeout.loadEnd <= load.released + SLACK);
+        streak.removeIf(timeout -> strict && timeout.loadEnd <= load.releasedAt + SLACK);
         break;
       }
       if (load.sharesProcess(call)) {
@@ -187,29 +191,31 @@ final class SharingRules {
     long last = timeout.loadEnd;
     long limit = 10 * timeout.loadNanos() + (strict ? -SLACK : SLACK);
     for (TrafficCall call : key.calls()) {
-      if (!call.sharesProcess(timeout) || call.start > until || call.answered <= timeout.loadEnd) {
+      if (!call.sharesProcess(timeout)
+          || call.start > until
+          || call.answeredAt <= timeout.loadEnd) {
         continue;
       }
       boolean hit =
-          (strict ? !call.ranLoad() : call.missed == TrafficCall.NEVER)
+          (strict ? !call.ranLoad() : call.missedAt == TrafficCall.NEVER)
               && call.answer instanceof String
-              && call.answered < until;
+              && call.answeredAt < until;
       if (hit || call.start - last > limit) {
         return true;
       }
-      last = Math.max(last, strict ? call.start : call.answered);
+      last = Math.max(last, strict ? call.start : call.answeredAt);
     }
     return until - last > limit;
   }
 
   /** Returns whether the source was overloaded, so that this load could only run with the lease. */
   private boolean needsLease(TrafficCall load) {
-    if (world.shape.tenants || world.shape.perUser || !history.isFaultFree(load.loadStart)) {
+    if (world.shape.hasTenants || world.shape.perUser || !history.isFaultFree(load.loadStart)) {
       return false;
     }
     List<TrafficCall> streak = timeoutStreak(load, load.loadStart, true);
-    return isOverload(streak.stream().filter(each -> each.loadEnd < load.missed).toList())
-        && !cannotShare(load, streak.get(streak.size() - 1))
+    return isOverload(streak.stream().filter(each -> each.loadEnd < load.missedAt).toList())
+        && !cannotShareTimeout(load, streak.get(streak.size() - 1))
         && !mayHaveSkippedCommitWait(load)
         && key.calls().stream()
             .noneMatch(call -> call.sharesProcess(load) && hasLostTwoLoads(call, load.loadStart));
@@ -219,14 +225,14 @@ final class SharingRules {
    * Returns whether the waiter must load for itself after a timeout, because it holds a database
    * connection and the load that timed out did not.
    */
-  private boolean cannotShare(TrafficCall waiter, TrafficCall latest) {
+  private boolean cannotShareTimeout(TrafficCall waiter, TrafficCall latest) {
     return waiter.transaction != null
         && latest.transaction == null
         && key.loads().stream()
             .anyMatch(
                 load ->
                     load.ending == Ending.TIMED_OUT
-                        && load.loadEnd > waiter.missed - SLACK
+                        && load.loadEnd > waiter.missedAt - SLACK
                         && load.loadEnd <= waiter.loadStart);
   }
 
@@ -242,7 +248,7 @@ final class SharingRules {
    */
   private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
-        && key.otherLoads(waiter, waiter.missed, time).filter(load -> isLost(load, time)).count()
+        && key.otherLoads(waiter, waiter.missedAt, time).filter(load -> isLost(load, time)).count()
             >= 2;
   }
 
@@ -250,7 +256,7 @@ final class SharingRules {
   private boolean isLost(TrafficCall load, long time) {
     return load.ending == Ending.CANCELLED
         || key.isInvalidated(load, time)
-        || Math.min(load.released, time) - load.loadEnd >= COMMIT_WAIT;
+        || Math.min(load.releasedAt, time) - load.loadEnd >= COMMIT_WAIT;
   }
 
   private void checkOneAtATime(TrafficCall load, TrafficCall earlier) {
@@ -258,7 +264,7 @@ final class SharingRules {
         && earlier.runsWithin(load.loadStart, load.loadStart)
         && !WaitingRules.mayHedge(load, earlier)
         && !key.isInvalidated(earlier, load.loadStart)) {
-      world.violate(Invariant.I28, load + " loaded beside " + earlier + " under overload");
+      world.reportViolation(Invariant.I28, load + " loaded beside " + earlier + " under overload");
     }
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 record SimulatedKey(
     Cache<?, ?> engine,
     String id,
-    Reach reach,
+    SharingScope reach,
     boolean hasMaxWait,
     Function<byte[], @Nullable Found<String>> decoder,
     @Nullable Signals<String> signals,
@@ -34,7 +34,7 @@ record SimulatedKey(
   }
 
   @Override
-  public boolean fenceIfEvicted() {
+  public boolean revokeLeasesIfEvicted() {
     return transaction != null && transaction.hasEvicted(id);
   }
 

@@ -134,9 +134,9 @@ final class Source {
                     return;
                   }
                   long version = Values.versionOf(value);
-                  long floor = pod.degradedNanos < began ? Math.max(own, fleet) : own;
+                  long floor = pod.lastReadFailureNanos < began ? Math.max(own, fleet) : own;
                   if (version < floor) {
-                    world.violate(
+                    world.reportViolation(
                         invariant,
                         what
                             + " of "

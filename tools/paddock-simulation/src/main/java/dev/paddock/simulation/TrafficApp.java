@@ -19,7 +19,7 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.AppKey.Found;
-import dev.paddock.internal.client.AppKey.Reach;
+import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.simulation.TrafficCall.Arrival;
@@ -131,7 +131,7 @@ final class TrafficApp {
     return transaction == null || !transaction.hasEvicted(key) || world.isControl
         ? DONE
         : writes
-            .fence(
+            .revokeLeases(
                 List.of(new KeyRange(key, false)), redis, List.copyOf(transaction.deferredGrants))
             .settled();
   }
@@ -179,8 +179,11 @@ final class TrafficApp {
           .handleAsync(
               (value, thrown) -> {
                 Throwable failure = thrown == null ? null : Completions.unwrap(thrown);
-                failure = failure instanceof ClaimLoop.PassedOn passed ? passed.failure() : failure;
-                call.answered = now();
+                failure =
+                    failure instanceof ClaimLoop.SharedFailureException passed
+                        ? passed.failure()
+                        : failure;
+                call.answeredAt = now();
                 call.answer = failure == null ? value : failure;
                 return true;
               },
@@ -194,9 +197,9 @@ final class TrafficApp {
     }
 
     private void cancel() {
-      if (call.answered == TrafficCall.NEVER) {
+      if (call.answeredAt == TrafficCall.NEVER) {
         pod.trace(() -> arrival.name() + " leaves");
-        call.cancelled = now();
+        call.cancelledAt = now();
         cancelled.complete(true);
       }
     }
@@ -212,7 +215,7 @@ final class TrafficApp {
       if (found != null) {
         return CompletableFuture.<@Nullable String>completedFuture(text(found));
       }
-      call.missed = now();
+      call.missedAt = now();
       Claimant claimant =
           new Claimant(
               "the method",
@@ -241,8 +244,8 @@ final class TrafficApp {
     }
 
     private SimulatedKey key() {
-      if (world.shape.tenants) {
-        Reach reach = readFailed ? Reach.CALLER : Reach.FLEET;
+      if (world.shape.hasTenants) {
+        SharingScope reach = readFailed ? SharingScope.CALLER : SharingScope.FLEET;
         return new SimulatedKey(
             cache,
             arrival.key(),
@@ -253,7 +256,10 @@ final class TrafficApp {
             call.transaction,
             this::remove);
       }
-      Reach reach = hasDeferredPut() ? Reach.CALLER : readFailed ? Reach.OUTAGE : Reach.FLEET;
+      SharingScope reach =
+          hasDeferredPut()
+              ? SharingScope.CALLER
+              : readFailed ? SharingScope.OUTAGE : SharingScope.FLEET;
       return new SimulatedKey(
           cache,
           redisKey,
@@ -278,10 +284,10 @@ final class TrafficApp {
 
     private CompletableFuture<@Nullable String> load(@Nullable OpenLoad load) {
       if (call.ranLoad()) {
-        world.violate(Invariant.I25, call + " ran its method twice");
+        world.reportViolation(Invariant.I25, call + " ran its method twice");
       }
       call.loadStart = now();
-      call.leased = world.shortages.queuedSince(now());
+      call.earliestLeaseAt = world.shortages.queuedSince(now());
       call.askedForLease =
           lastLeaseRequests.getOrDefault(redisKey, -1L) >= now() - TrafficHistory.SLACK;
       call.lastReadSucceeded = lastReadSucceeded;
@@ -289,7 +295,7 @@ final class TrafficApp {
       CompletableFuture<Boolean> query = world.source.query(arrival.workNanos(), this::readRow);
       boolean goesOn = arrival.fate() == Fate.LEAVES && load != null && load.isGranted();
       cancelled
-          .thenCompose(gone -> goesOn ? done(requireNonNull(load).grant().unawaited()) : DONE)
+          .thenCompose(gone -> goesOn ? done(requireNonNull(load).grant().whenNoWaiters()) : DONE)
           .thenRun(() -> query.cancel(false));
       return query
           .<@Nullable String>handleAsync((done, failure) -> end(failure), pod.machine.executor())
@@ -327,7 +333,7 @@ final class TrafficApp {
         call.ending = value == null || arrival.fate() == Fate.VETO ? Ending.UNSTORED : Ending.VALUE;
       }
       call.loadEnd = now();
-      call.released = now();
+      call.releasedAt = now();
       call.outcome = failure == null ? value : failure;
       pod.trace(() -> "the load of " + arrival.name() + " ENDS: " + call.ending);
       if (failure != null) {
@@ -358,7 +364,7 @@ final class TrafficApp {
       }
       transaction.committed.thenAccept(
           commits -> {
-            call.released = now();
+            call.releasedAt = now();
             pod.trace(() -> "the put of " + value + (commits ? " COMMITS" : " ROLLS BACK"));
             if (commits) {
               store(load, value);
@@ -378,7 +384,7 @@ final class TrafficApp {
       if (load == null || !load.isGranted()) {
         return set(value);
       }
-      if (world.shape.tenants) {
+      if (world.shape.hasTenants) {
         return signal(load, value);
       }
       return load.fill(bytes(value), TTL, DONE, false)
@@ -389,7 +395,7 @@ final class TrafficApp {
                       : DONE);
     }
 
-    /** Does the same as {@link OpenLoad#signal}, without blocking. */
+    /** Does the same as {@link OpenLoad#writeAndNotify}, without blocking. */
     private CompletableFuture<Boolean> signal(OpenLoad load, String value) {
       boolean writes = load.grant().isStorable();
       return (writes ? set(value) : DONE)

@@ -57,19 +57,19 @@ final class TrafficCall {
   final boolean hasDeferredPuts;
 
   final long start;
-  long missed = NEVER;
+  long missedAt = NEVER;
 
   /** The earliest time at which the load may have got its lease, before queuing for a permit. */
-  long leased = NEVER;
+  long earliestLeaseAt = NEVER;
 
   long loadStart = NEVER;
   long loadEnd = NEVER;
 
   /** When the load ended or, if its put was deferred, when its transaction ended. */
-  long released = NEVER;
+  long releasedAt = NEVER;
 
-  long cancelled = NEVER;
-  long answered = NEVER;
+  long cancelledAt = NEVER;
+  long answeredAt = NEVER;
   @Nullable Ending ending;
 
   /** The version of the row that the load's query read. */
@@ -144,16 +144,16 @@ final class TrafficCall {
   }
 
   long waitEnd() {
-    return Math.min(loadStart, Math.min(cancelled, answered));
+    return Math.min(loadStart, Math.min(cancelledAt, answeredAt));
   }
 
   boolean waitsAt(long time) {
-    return missed <= time && time <= waitEnd();
+    return missedAt <= time && time <= waitEnd();
   }
 
   /** Returns whether the load ran, or waited for its commit, at any time in the interval. */
   boolean runsWithin(long from, long to) {
-    return loadStart <= to && released > from;
+    return loadStart <= to && releasedAt > from;
   }
 
   long loadNanos() {
@@ -162,7 +162,7 @@ final class TrafficCall {
 
   /** Returns whether the caller waited for the result, without being cancelled or interrupted. */
   boolean awaitedResult() {
-    return cancelled == NEVER;
+    return cancelledAt == NEVER;
   }
 
   @Override

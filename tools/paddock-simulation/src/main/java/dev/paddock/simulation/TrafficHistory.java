@@ -72,12 +72,12 @@ final class TrafficHistory {
     boolean isOutdated(TrafficCall load, long time) {
       return writes.stream()
           .filter(write -> load.loadStart <= write.at && write.at <= time)
-          .anyMatch(write -> !write.isPut || !isDeleted(write.at, load.released + SLACK));
+          .anyMatch(write -> !write.isPut || !isDeleted(write.at, load.releasedAt + SLACK));
     }
 
     /** Returns whether a write may have revoked a load's lease, or removed its value, by then. */
     boolean isInvalidated(TrafficCall load, long time) {
-      return isWritten(load.leased - SLACK, time)
+      return isWritten(load.earliestLeaseAt - SLACK, time)
           || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time));
     }
 
@@ -90,7 +90,7 @@ final class TrafficHistory {
   final List<TrafficCall> calls = new ArrayList<>();
 
   /** The time from which Redis faults no longer have any effect. */
-  long recovered = NEVER;
+  long recoveredAt = NEVER;
 
   /** When the last fault of Redis ended. */
   long faultsEnd;
@@ -134,11 +134,11 @@ final class TrafficHistory {
 
   /** Returns whether the time is before the first Redis fault, or after recovery. */
   boolean isFaultFree(long time) {
-    return time + 2 * SLACK < firstFault || time >= recovered;
+    return time + 2 * SLACK < firstFault || time >= recoveredAt;
   }
 
   long inProgressAt(long time) {
-    return calls.stream().filter(call -> call.start <= time && time < call.answered).count();
+    return calls.stream().filter(call -> call.start <= time && time < call.answeredAt).count();
   }
 
   List<String> keys() {
@@ -151,7 +151,7 @@ final class TrafficHistory {
         ofKey,
         ofKey.stream()
             .filter(TrafficCall::ranLoad)
-            .sorted(Comparator.comparingLong(load -> load.released))
+            .sorted(Comparator.comparingLong(load -> load.releasedAt))
             .toList(),
         writes.getOrDefault(key, List.of()),
         deletes.getOrDefault(key, List.of()),

@@ -11,7 +11,7 @@ import java.util.List;
 /** Mutations of the waiting rule. */
 final class TrafficMutations {
   private static final String POLICY = ENGINE + "load/WaitPolicy.java";
-  private static final String RECENT = ENGINE + "load/RecentEndings.java";
+  private static final String RECENT = ENGINE + "load/RecentUnstoredLoads.java";
 
   private TrafficMutations() {}
 
@@ -24,8 +24,9 @@ final class TrafficMutations {
         of(
             "failure-shared",
             "waiters get the exception of another caller",
-            ENGINE + "load/Settlement.java",
-            "(table.waiting.sharesUncached(call) && table.waiting.sharesUncached(loadingCall))",
+            ENGINE + "load/LoadCompletion.java",
+            "(table.waitPolicy.sharesUncached(call)\n"
+                + "              && table.waitPolicy.sharesUncached(loadingCall))",
             "true"),
         of(
             "method-runs-twice",
@@ -43,14 +44,14 @@ final class TrafficMutations {
             "failures-run-in-turn",
             "waiters retry one at a time, however many loads fail",
             POLICY,
-            " || again || (isOn() && state == State.BYPASSED)",
+            "|| again\n                || (isAdaptive() && state == State.BYPASSED)",
             ""),
         of(
             "first-failure-frees-all",
             "all waiters load after a single failure",
             POLICY,
-            "alone ? Next.ALONE : Next.RETRY",
-            "Next.ALONE"),
+            "alone ? NextStep.ALONE : NextStep.RETRY",
+            "NextStep.ALONE"),
         of(
             "release-hides-ending",
             "other processes do not learn how a load has ended",
@@ -73,7 +74,7 @@ final class TrafficMutations {
             "bypass-never-ends",
             "a bypass lasts until a value is stored",
             RECENT,
-            "key.bypassed && key.untilNanos - now > 0",
+            "key.bypassed && key.bypassUntilNanos - now > 0",
             "key.bypassed"),
         of(
             "bypass-not-stored",
@@ -85,14 +86,14 @@ final class TrafficMutations {
             "overload-unnoticed",
             "an overloaded source gets every caller's load",
             RECENT,
-            "OVERLOAD_LOADS = 5;",
-            "OVERLOAD_LOADS = 5_000;"),
+            "MIN_TIMEOUTS_FOR_OVERLOAD = 5;",
+            "MIN_TIMEOUTS_FOR_OVERLOAD = 5_000;"),
         of(
             "overload-too-soon",
             "two timeouts are enough to pass a failure on",
             RECENT,
-            "OVERLOAD_LOADS = 5;",
-            "OVERLOAD_LOADS = 2;"),
+            "MIN_TIMEOUTS_FOR_OVERLOAD = 5;",
+            "MIN_TIMEOUTS_FOR_OVERLOAD = 2;"),
         of(
             "overload-any-arguments",
             "a timeout is passed on to callers with other arguments",
@@ -108,7 +109,7 @@ final class TrafficMutations {
         of(
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
-            ENGINE + "load/Failures.java",
+            ENGINE + "load/FailureClassifier.java",
             " && !denied",
             ""),
         of(

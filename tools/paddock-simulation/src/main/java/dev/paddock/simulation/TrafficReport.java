@@ -25,7 +25,7 @@ final class TrafficReport {
   private enum Measure {
     LOADS(call -> call.ranLoad() ? 1 : 0),
     ERRORS(call -> call.awaitedResult() && call.answer instanceof Throwable ? 1 : 0),
-    LATENCY(call -> Math.min(call.cancelled, call.answered) - call.start);
+    LATENCY(call -> Math.min(call.cancelledAt, call.answeredAt) - call.start);
 
     // The functions are stateless.
     @SuppressWarnings("ImmutableEnumChecker")
@@ -181,18 +181,18 @@ final class TrafficReport {
             .anyMatch(load -> plain.isWritten(load.loadStart, controlCall.start))) {
       return Cause.OUTDATED;
     }
-    if (!run.history.isFaultFree(call.answered) && call.start < run.history.faultsEnd) {
+    if (!run.history.isFaultFree(call.answeredAt) && call.start < run.history.faultsEnd) {
       return Cause.REDIS;
     }
-    if (call.waitEnd() - call.missed <= SLACK) {
+    if (call.waitEnd() - call.missedAt <= SLACK) {
       return controlCall.ranLoad() ? Cause.SOURCE : Cause.LATER;
     }
     TrafficHistory.KeyHistory key = run.history.of(call.arrival.key());
     long end = call.waitEnd();
-    List<TrafficCall> awaited = key.otherLoads(call, call.missed, end - SLACK).toList();
+    List<TrafficCall> awaited = key.otherLoads(call, call.missedAt, end - SLACK).toList();
     Map<Cause, Predicate<TrafficCall>> causes = new EnumMap<>(Cause.class);
     causes.put(Cause.TENANT, load -> load.ending == Ending.VALUE && !load.sharesTenant(call));
-    causes.put(Cause.COMMIT, load -> load.loadEnd + SLACK < Math.min(load.released, end));
+    causes.put(Cause.COMMIT, load -> load.loadEnd + SLACK < Math.min(load.releasedAt, end));
     causes.put(Cause.LOST, load -> load.ending == Ending.CANCELLED || key.isInvalidated(load, end));
     causes.put(Cause.FAILED, TrafficCall::hasFailed);
     causes.put(Cause.UNSTORED, TrafficCall::yieldedNoValue);

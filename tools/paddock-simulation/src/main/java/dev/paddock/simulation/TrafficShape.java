@@ -49,7 +49,7 @@ final class TrafficShape {
   final int keys;
 
   /** Whether two tenants store their own values for each key, but share its lease and signal. */
-  final boolean tenants;
+  final boolean hasTenants;
 
   /** Whether the method has an argument that is not part of its key. */
   final boolean perUser;
@@ -95,7 +95,7 @@ final class TrafficShape {
     confirmLoads = ConfirmLoads.AUTO;
     ordinary = false;
     deletesOwnKey = false;
-    tenants = false;
+    hasTenants = false;
     transactions = false;
     updates = false;
     defersPuts = true;
@@ -113,7 +113,7 @@ final class TrafficShape {
     processes = random.nextInt(1, random.nextBoolean() ? 5 : 17);
     transactions = !ordinary && random.nextInt(4) == 0;
     keys = transactions ? random.nextInt(2, 9) : random.nextInt(1, 4);
-    tenants = !deletes && random.nextInt(5) == 0;
+    hasTenants = !deletes && random.nextInt(5) == 0;
     perUser = random.nextInt(4) == 0;
     warm = random.nextInt(4) > 0;
     medianMillis = pick(random, List.of(30, 100, 300, 800));
@@ -156,7 +156,7 @@ final class TrafficShape {
         name,
         process,
         key(key),
-        tenants ? random.nextInt(2) : 0,
+        hasTenants ? random.nextInt(2) : 0,
         perUser ? random.nextInt(3) : 0,
         pick(random, fates.get(key)),
         Math.max(SHORTEST_LOAD_NANOS, (long) work),
@@ -213,7 +213,7 @@ final class TrafficShape {
         .formatted(
             processes,
             keys,
-            tenants ? ", tenants" : "",
+            hasTenants ? ", tenants" : "",
             perUser ? ", per user" : "",
             warm ? "" : ", cold",
             confirmLoads == ConfirmLoads.AUTO ? "" : ", confirms " + confirmLoads,

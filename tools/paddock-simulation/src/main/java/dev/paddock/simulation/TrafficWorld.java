@@ -257,29 +257,29 @@ final class TrafficWorld extends FleetWorld {
 
   private void read(long delayNanos, Arrival arrival, SplittableRandom own) {
     if (shape.updates && own.nextInt(3) < shape.transactionalThirds) {
-      transact(delayNanos, updates.reader(own), List.of(arrival));
+      scheduleTransaction(delayNanos, updates.reader(own), List.of(arrival));
     } else {
-      arrive(delayNanos, arrival);
+      scheduleCall(delayNanos, arrival);
     }
   }
 
-  void transact(long delayNanos, Behavior behavior, List<Arrival> reads) {
+  void scheduleTransaction(long delayNanos, Behavior behavior, List<Arrival> reads) {
     int process = reads.get(0).process();
     scheduleCalls(delayNanos, process, () -> app(process).transaction(behavior, reads));
   }
 
-  void arrive(long delayNanos, Arrival arrival) {
+  void scheduleCall(long delayNanos, Arrival arrival) {
     scheduleCalls(delayNanos, arrival.process(), () -> app(arrival.process()).call(arrival));
   }
 
   private void scheduleCalls(long delayNanos, int process, Runnable calls) {
     Pod pod = pods.get(process);
-    pod.unanswered++;
+    pod.unansweredCalls++;
     scheduler.after(
         delayNanos,
         () -> {
           calls.run();
-          pod.unanswered--;
+          pod.unansweredCalls--;
         });
   }
 
@@ -297,7 +297,7 @@ final class TrafficWorld extends FleetWorld {
       boolean commits = own.nextInt(5) > 0;
       Behavior behavior =
           new Behavior(Change.NONE, shape.updates, shape.defersPuts, 0, rest, commits);
-      transact(own.nextLong(100_000_000L), behavior, arrivals);
+      scheduleTransaction(own.nextLong(100_000_000L), behavior, arrivals);
     }
   }
 
@@ -309,7 +309,7 @@ final class TrafficWorld extends FleetWorld {
 
   /** Puts a value for all tenants, or evicts the key if it is null, directly on the server. */
   void write(String key, @Nullable String value) {
-    Placement placement = shape.tenants ? Placement.SIGNALLED : Placement.DIRECT;
+    Placement placement = shape.hasTenants ? Placement.SIGNALLED : Placement.DIRECT;
     trace.add("writer", () -> value == null ? "EVICTS " + key : "PUTS " + value + " in " + key);
     if (value == null || placement == Placement.SIGNALLED) {
       command("DEL", AdoptedForm.leaseKey(placement.engineKey(bytes(key))));
@@ -329,7 +329,7 @@ final class TrafficWorld extends FleetWorld {
 
   /** Whether a call has waited, and neither a fault of Redis nor the load limit explains that. */
   boolean waitsOnlyForLoads(TrafficCall call) {
-    return call.waitEnd() - call.missed > TrafficHistory.SLACK
+    return call.waitEnd() - call.missedAt > TrafficHistory.SLACK
         && history.isFaultFree(call.waitEnd())
         && !shortages.mayHaveDelayed(call);
   }
@@ -339,7 +339,7 @@ final class TrafficWorld extends FleetWorld {
   }
 
   String redisKey(String key, int tenant) {
-    return shape.tenants ? "tenant" + tenant + ":" + key : key;
+    return shape.hasTenants ? "tenant" + tenant + ":" + key : key;
   }
 
   @Nullable String valueAt(String key) {
@@ -394,7 +394,7 @@ final class TrafficWorld extends FleetWorld {
           .computeIfAbsent(
               key, any -> new HedgeRules(this, process -> mayTakeOverEarly(process, key)))
           .after(request, reply);
-      if (!shape.tenants) {
+      if (!shape.hasTenants) {
         receipts(key).after(request, reply);
       }
       if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
@@ -440,7 +440,7 @@ final class TrafficWorld extends FleetWorld {
     if (isControl) {
       return;
     }
-    history.recovered = scheduler.now();
+    history.recoveredAt = scheduler.now();
     write(TrafficShape.key(0), null);
     for (int i = 0; i < 2 * shape.processes; i++) {
       callOnce("last" + i, i % shape.processes, TrafficShape.key(0));
@@ -470,7 +470,7 @@ final class TrafficWorld extends FleetWorld {
     }
     pause(TrafficApp.TTL);
     if (!server().snapshot().isEmpty()) {
-      violate(Invariant.I36, "keys outlive all values: " + server().snapshot().keySet());
+      reportViolation(Invariant.I36, "keys outlive all values: " + server().snapshot().keySet());
     }
   }
 }

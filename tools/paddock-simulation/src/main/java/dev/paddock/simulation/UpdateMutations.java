@@ -10,7 +10,7 @@ import java.util.List;
 
 /** Mutations of the rules for transactions and keys in doubt, which {@code updates} must detect. */
 final class UpdateMutations {
-  private static final String DOUBTS = ENGINE + "load/Doubts.java";
+  private static final String DOUBTS = ENGINE + "load/KeysInDoubt.java";
   private static final String RECEIPTS = ENGINE + "load/Receipts.java";
   private static final String COMMIT_RULE = ENGINE + "client/UncommittedLoad.java";
 
@@ -38,7 +38,7 @@ final class UpdateMutations {
             "doubt-confirms-nothing",
             "a shared load of a key in doubt is not confirmed",
             RECEIPTS,
-            "doubts.isInDoubt(load.flight.key())",
+            "keysInDoubt.isInDoubt(load.flight.key())",
             "setting == ConfirmLoads.ALWAYS"),
         of(
             "transaction-waits",
@@ -56,13 +56,13 @@ final class UpdateMutations {
             "own-load-is-shared",
             "waiters get a transaction's value for a key in doubt",
             RECEIPTS,
-            "load.flight.mode == FlightMode.OWN",
+            "load.flight.mode == FlightMode.IN_DOUBT",
             "false"),
         of(
             "own-load-borrows",
             "a transaction's value for a key in doubt does not replace an older load's",
             ENGINE + "load/Acquisition.java",
-            "hedging.overtake(reply)",
+            "hedging.tryScheduleTakeover(reply)",
             "false"),
         of(
             "no-second-eviction",

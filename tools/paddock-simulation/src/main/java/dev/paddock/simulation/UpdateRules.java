@@ -43,14 +43,14 @@ final class UpdateRules {
 
   void check() {
     for (TrafficCall call : key.calls()) {
-      if (call.missed != NEVER && call.awaitedResult()) {
+      if (call.missedAt != NEVER && call.awaitedResult()) {
         checkOwnLoad(call);
         checkNotShared(call);
       }
       if (call.ending == Ending.VALUE && call.mayWrite()) {
         checkReadsAfter(call);
       }
-      checkLeftBehind(call);
+      checkCachedAfterTransaction(call);
     }
   }
 
@@ -60,27 +60,30 @@ final class UpdateRules {
 
   /** Returns whether the load's transaction evicted the key, or its grant reported a delete. */
   private boolean isKnownWriter(TrafficCall load) {
-    return load.hasEvicted() || (load.followsDelete && isInDoubt(load, load.missed));
+    return load.hasEvicted() || (load.followsDelete && isInDoubt(load, load.missedAt));
   }
 
   /** Checks I38. A transaction must load for itself, because no other query sees its change. */
   private void checkOwnLoad(TrafficCall call) {
-    boolean due = call.hasEvicted() || isInDoubt(call, call.missed);
+    boolean due = call.hasEvicted() || isInDoubt(call, call.missedAt);
     if (!call.ranLoad()
-        && (due || (isInDoubt(call, call.answered) && call.answer instanceof String))) {
-      world.violate(Invariant.I38, call + " got " + call.answer + " from another load");
-    } else if (due && call.loadStart - call.missed > SLACK && history.isFaultFree(call.loadStart)) {
-      world.violate(Invariant.I38, call + " waited before its own load");
+        && (due || (isInDoubt(call, call.answeredAt) && call.answer instanceof String))) {
+      world.reportViolation(Invariant.I38, call + " got " + call.answer + " from another load");
+    } else if (due
+        && call.loadStart - call.missedAt > SLACK
+        && history.isFaultFree(call.loadStart)) {
+      world.reportViolation(Invariant.I38, call + " waited before its own load");
     }
   }
 
   private void checkNotShared(TrafficCall call) {
     TrafficCall from = call.ranLoad() ? null : history.loadOf(call.answer);
     if (from != null
-        && isInDoubt(from, from.missed)
-        && history.isFaultFree(call.answered)
-        && !key.isRevoked(from.released, call.answered)) {
-      world.violate(Invariant.I41, call + " missed, and got the value of the transaction " + from);
+        && isInDoubt(from, from.missedAt)
+        && history.isFaultFree(call.answeredAt)
+        && !key.isRevoked(from.releasedAt, call.answeredAt)) {
+      world.reportViolation(
+          Invariant.I41, call + " missed, and got the value of the transaction " + from);
     }
   }
 
@@ -88,11 +91,11 @@ final class UpdateRules {
     for (TrafficCall call : key.calls()) {
       TrafficCall from = history.loadOf(call.answer);
       if (own.transaction == call.transaction
-          && call.start >= own.released
-          && history.isFaultFree(call.answered)
+          && call.start >= own.releasedAt
+          && history.isFaultFree(call.answeredAt)
           && from != null
           && mustBeReplacedBy(from, own)) {
-        world.violate(Invariant.I39, call + " read " + call.answer + " after its own load");
+        world.reportViolation(Invariant.I39, call + " read " + call.answer + " after its own load");
       }
     }
   }
@@ -100,28 +103,29 @@ final class UpdateRules {
   /** Returns whether the transaction's put must replace the other value, as without Paddock. */
   private boolean mustBeReplacedBy(TrafficCall other, TrafficCall own) {
     return other.transaction != own.transaction
-        && other.released < own.released - SLACK
+        && other.releasedAt < own.releasedAt - SLACK
         && (isKnownWriter(own) || hasOvertaken(own, other));
   }
 
   /** Returns whether the transaction loaded a key in doubt after the other load had begun. */
   private boolean hasOvertaken(TrafficCall own, TrafficCall other) {
-    return isInDoubt(own, own.missed)
-        && other.loadStart < own.missed - SLACK
-        && !key.isRevoked(own.missed, own.released + SLACK);
+    return isInDoubt(own, own.missedAt)
+        && other.loadStart < own.missedAt - SLACK
+        && !key.isRevoked(own.missedAt, own.releasedAt + SLACK);
   }
 
   /** Returns whether the call loaded a key in doubt, and nobody can have taken over its lease. */
-  private boolean isLastInDoubt(TrafficCall own) {
-    return isInDoubt(own, own.missed)
+  private boolean isLastLoadOfKeyInDoubt(TrafficCall own) {
+    return isInDoubt(own, own.missedAt)
         && key.calls().stream()
             .filter(other -> !other.equals(own) && (other.ranLoad() || !other.awaitedResult()))
             .noneMatch(
                 other ->
-                    other.missed <= own.released + SLACK && other.waitEnd() >= own.missed - SLACK);
+                    other.missedAt <= own.releasedAt + SLACK
+                        && other.waitEnd() >= own.missedAt - SLACK);
   }
 
-  private void checkLeftBehind(TrafficCall own) {
+  private void checkCachedAfterTransaction(TrafficCall own) {
     TrafficCall cached = history.loadOf(own.cachedAfterEnd);
     if (cached == null) {
       return;
@@ -132,10 +136,11 @@ final class UpdateRules {
     }
     if (!transaction.behavior.commits()
         && cached.equals(own)
-        && (own.hasEvicted() || isLastInDoubt(own))) {
-      world.violate(Invariant.I40, "the value of " + own + " outlasted its rollback");
+        && (own.hasEvicted() || isLastLoadOfKeyInDoubt(own))) {
+      world.reportViolation(Invariant.I40, "the value of " + own + " outlasted its rollback");
     } else if (own.ending == Ending.VALUE && mustBeReplacedBy(cached, own)) {
-      world.violate(Invariant.I39, "the value of " + cached + " outlasted the put of " + own);
+      world.reportViolation(
+          Invariant.I39, "the value of " + cached + " outlasted the put of " + own);
     }
   }
 }

@@ -50,14 +50,14 @@ final class Updates {
     for (int i = random.nextInt(1, 3); i > 0; i--) {
       reads.add(world.shape.arrival(random, "update" + step.number() + "." + i, process, key));
     }
-    world.transact(0, behavior, reads);
+    world.scheduleTransaction(0, behavior, reads);
     world.scheduler.after(
         ExternalWriter.CHECK_DELAY_NANOS,
         () ->
             counts.add(
                 behavior,
                 reads.stream().anyMatch(this::lacksOwnChange),
-                world.writer.isOld(TrafficShape.key(key))));
+                world.writer.isCachedValueStale(TrafficShape.key(key))));
   }
 
   private boolean lacksOwnChange(Arrival read) {

@@ -76,7 +76,8 @@ final class Values {
       public String decode(byte[] payload) {
         String text = RedisText.text(settings.adopted ? AdoptedForm.bytes(payload) : payload);
         if (text.charAt(0) != '0' + schema) {
-          world.violate(Invariant.I15, "the codec of schema " + schema + " was given " + text);
+          world.reportViolation(
+              Invariant.I15, "the codec of schema " + schema + " was given " + text);
         }
         return text.substring(1);
       }
@@ -114,11 +115,11 @@ final class Values {
       boolean plain) {
     String stale = context.staleValue();
     if (settings.tagged && options.tags().isEmpty()) {
-      choices.use("LoadContext.tags");
+      choices.recordUse("LoadContext.tags");
       context.tags(CacheSettings.TAG);
     }
     if (isAbsent(version)) {
-      if (choices.chance("LoadContext.markAbsent")) {
+      if (choices.shouldUse("LoadContext.markAbsent")) {
         context.markAbsent();
         return "v0#ignored";
       }
@@ -127,7 +128,7 @@ final class Values {
     if (stale != null
         && versionOf(stale) == version
         && !settings.adopted
-        && choices.chance("LoadContext.notModified")) {
+        && choices.shouldUse("LoadContext.notModified")) {
       // From here on two loads store this value, each with its own TTL.
       expected.put(stale, new Expected(true, 1, Long.MAX_VALUE));
       latestStarts.remove(stale);
@@ -136,15 +137,15 @@ final class Values {
     }
     Duration ttl = options.timeToLive();
     Duration window = staleWindow(config);
-    if (!plain && choices.rareChance("LoadContext.timeToLive")) {
+    if (!plain && choices.shouldUseRarely("LoadContext.timeToLive")) {
       ttl = choices.millis(50, 3_000);
       context.timeToLive(ttl);
     }
-    if (choices.rareChance("LoadContext.serveStaleFor")) {
+    if (choices.shouldUseRarely("LoadContext.serveStaleFor")) {
       window = Duration.ofMillis(choices.random.nextLong(window.toMillis() + 1));
       context.serveStaleFor(window);
     }
-    boolean skipped = !plain && choices.rareChance("LoadContext.skipCaching");
+    boolean skipped = !plain && choices.shouldUseRarely("LoadContext.skipCaching");
     if (skipped) {
       context.skipCaching();
     }
@@ -205,15 +206,17 @@ final class Values {
     long ttl = Long.parseLong(RedisText.arg(request, at + 1));
     Expected wanted = expected.get(value);
     if (wanted == null || !wanted.storable) {
-      world.violate(Invariant.I15, name + " of " + value + ", which must not be stored");
+      world.reportViolation(Invariant.I15, name + " of " + value + ", which must not be stored");
     } else if (ttl < wanted.minMillis || ttl > wanted.maxMillis) {
-      world.violate(Invariant.I15, name + " of " + value + " for " + ttl + " ms; " + wanted);
+      world.reportViolation(
+          Invariant.I15, name + " of " + value + " for " + ttl + " ms; " + wanted);
     } else if (settings.tagged && !stored.startsWith("010003" + CacheSettings.TAG, 99)) {
-      world.violate(Invariant.I15, name + " of " + value + " without its tag");
+      world.reportViolation(Invariant.I15, name + " of " + value + " without its tag");
     } else if (settings.tagged
         && Long.parseLong(stored.substring(32, 48))
             > latestStarts.getOrDefault(value, Long.MAX_VALUE)) {
-      world.violate(Invariant.I15, name + " of " + value + " with a load start that is too late");
+      world.reportViolation(
+          Invariant.I15, name + " of " + value + " with a load start that is too late");
     }
   }
 

@@ -52,7 +52,7 @@ final class VersionOracle {
   }
 
   /** Records that a put can no longer take effect, even if its outcome is unknown. */
-  void forgetPut(WriteStart begun) {
+  void endPut(WriteStart begun) {
     puts.put(begun, ++tick);
   }
 

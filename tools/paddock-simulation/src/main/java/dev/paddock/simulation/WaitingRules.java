@@ -52,22 +52,23 @@ final class WaitingRules {
   private void checkWait(TrafficCall call) {
     int failures = 0;
     int lost = 0;
-    long from = call.missed;
+    long from = call.missedAt;
     while (call.waitEnd() > from + SLACK) {
       List<TrafficCall> awaited = key.otherLoads(call, from, from + SLACK).toList();
       if (awaited.isEmpty()) {
-        world.violate(
+        world.reportViolation(
             Invariant.I26, call + " waited at " + millis(from) + " although nobody loaded");
         return;
       }
-      if (lost >= 2 && call.waitEnd() > from + 2 * SLACK && !world.shape.tenants) {
+      if (lost >= 2 && call.waitEnd() > from + 2 * SLACK && !world.shape.hasTenants) {
         if (key.otherLoads(call, from, from + 2 * SLACK).noneMatch(call::sharesProcess)) {
-          world.violate(Invariant.I26, call + " waited for other processes after two lost loads");
+          world.reportViolation(
+              Invariant.I26, call + " waited for other processes after two lost loads");
         }
       }
       long before = from + SLACK;
       TrafficCall last = awaited.get(awaited.size() - 1);
-      from = last.released;
+      from = last.releasedAt;
       if (call.waitEnd() <= from + SLACK) {
         return;
       }
@@ -85,42 +86,45 @@ final class WaitingRules {
         lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
         if (!hasUnconfirmedHedge(last)) {
-          world.violate(Invariant.I26, call + " still waited after the results of " + awaited);
+          world.reportViolation(
+              Invariant.I26, call + " still waited after the results of " + awaited);
         }
       } else if (!isHedgedAsItEnds(call, last) && !hasLostHedge(last) && ++failures == 2) {
-        world.violate(Invariant.I26, call + " still waited after a second failure: " + awaited);
+        world.reportViolation(
+            Invariant.I26, call + " still waited after a second failure: " + awaited);
       }
     }
   }
 
   /** Returns whether another tenant may have woken the call, after loading or finding its value. */
   private boolean maySignal(TrafficCall call, List<TrafficCall> awaited, long end) {
-    return world.shape.tenants
+    return world.shape.hasTenants
         && (awaited.stream().anyMatch(this::isLost)
             || key.calls().stream()
                 .filter(
                     other -> !other.sharesTenant(call) && !other.ranLoad() && other.awaitedResult())
-                .anyMatch(other -> other.waitsAt(end) && other.answered <= end + SLACK));
+                .anyMatch(other -> other.waitsAt(end) && other.answeredAt <= end + SLACK));
   }
 
   /** Returns whether a local hedge began as the load ended, so that waiters missed its outcome. */
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
-    return key.otherLoads(call, load.released - SLACK, load.released + SLACK)
-        .filter(hedge -> hedge.sharesProcess(call) && hedge.loadStart >= load.released - SLACK)
+    return key.otherLoads(call, load.releasedAt - SLACK, load.releasedAt + SLACK)
+        .filter(hedge -> hedge.sharesProcess(call) && hedge.loadStart >= load.releasedAt - SLACK)
         .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
   /** Returns whether the waiters switched to a hedge that was lost, and missed this load's end. */
   private boolean hasLostHedge(TrafficCall load) {
-    return key.otherLoads(load, load.released - SLACK, load.released)
+    return key.otherLoads(load, load.releasedAt - SLACK, load.releasedAt)
         .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
   }
 
   /** Returns whether a hedge ended first but unconfirmed, so waiters await its confirming load. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
-    return key.otherLoads(load, load.loadStart, load.released)
+    return key.otherLoads(load, load.loadStart, load.releasedAt)
         .anyMatch(
-            hedge -> hedge.unconfirmed && hedge.released <= load.released && mayHedge(hedge, load));
+            hedge ->
+                hedge.unconfirmed && hedge.releasedAt <= load.releasedAt && mayHedge(hedge, load));
   }
 
   /** Returns whether the load may become overdue. Waiters do not count such a load as lost. */
@@ -132,21 +136,22 @@ final class WaitingRules {
   private boolean isLost(TrafficCall load) {
     return load.ending == Ending.CANCELLED
         || load.unconfirmed
-        || key.isInvalidated(load, load.released + SLACK)
+        || key.isInvalidated(load, load.releasedAt + SLACK)
         // Another tenant cannot use this value, so it has to claim the key again.
-        || (world.shape.tenants && load.ending == Ending.VALUE);
+        || (world.shape.hasTenants && load.ending == Ending.VALUE);
   }
 
   /** Checks that a load with a waiter is hedged once it is overdue (I29). */
   private void checkHedged(TrafficCall call) {
-    List<TrafficCall> running = key.otherLoads(call, call.missed, call.missed + SLACK).toList();
+    List<TrafficCall> running = key.otherLoads(call, call.missedAt, call.missedAt + SLACK).toList();
     if (running.size() == 1) {
       TrafficCall load = running.get(0);
-      long due = Math.max(call.missed, load.loadStart + maxHedgeDelay(world, load.loadStart));
+      long due = Math.max(call.missedAt, load.loadStart + maxHedgeDelay(world, load.loadStart));
       if (call.waitEnd() > due + SLACK
           && load.loadEnd > due + SLACK
           && key.otherLoads(load, load.loadStart - SLACK, due + SLACK).findAny().isEmpty()) {
-        world.violate(Invariant.I29, "the overdue load of " + load + " was not hedged for " + call);
+        world.reportViolation(
+            Invariant.I29, "the overdue load of " + load + " was not hedged for " + call);
       }
     }
   }
@@ -174,7 +179,7 @@ final class WaitingRules {
   /** Returns whether a load may have been justified when it was queued, long before it started. */
   private boolean mayBeQueuedDuplicate(TrafficCall call) {
     return world.shortages.mayHaveDelayed(call)
-        && (key.isWritten(call.leased - SLACK, call.loadStart)
+        && (key.isWritten(call.earliestLeaseAt - SLACK, call.loadStart)
             || key.calls().stream().anyMatch(other -> gaveUpBefore(other, call.loadStart))
             || key.otherLoads(call, 0, call.loadStart)
                 .anyMatch(load -> load.yieldedNoValue() || isLost(load) || mayBeHedged(load)));
@@ -189,11 +194,11 @@ final class WaitingRules {
   private void checkLoadNeeded(TrafficCall call) {
     long now = call.loadStart;
     List<TrafficCall> enough =
-        key.otherLoads(call, call.missed, now)
+        key.otherLoads(call, call.missedAt, now)
             .filter(load -> load.sharesTenant(call) && !key.isInvalidated(load, now))
             .filter(
                 load ->
-                    load.released > now
+                    load.releasedAt > now
                         ? holdsLease(load, now)
                         : load.ending == Ending.VALUE && !load.unconfirmed)
             // Ignore an extra load without the lease, which may start just before the holder's.
@@ -208,7 +213,7 @@ final class WaitingRules {
             .noneMatch(load -> mayHedge(call, load) || mayStopWaitingForCommit(call, load))
         && !mayBypass(call)
         && !followsLostLoads(call, enough)) {
-      world.violate(Invariant.I10, call + " loaded although " + enough.get(0) + " did");
+      world.reportViolation(Invariant.I10, call + " loaded although " + enough.get(0) + " did");
     }
   }
 
@@ -216,7 +221,7 @@ final class WaitingRules {
   private boolean holdsLease(TrafficCall load, long now) {
     // A bypassing load may start before the previous load's release has reached Redis.
     long from = load.loadStart - (mayBypass(load) || followsLostLoads(load, List.of()) ? SLACK : 0);
-    return key.otherLoads(load, from, now).allMatch(other -> other.released > now)
+    return key.otherLoads(load, from, now).allMatch(other -> other.releasedAt > now)
         && !mayBeQueuedDuplicate(load);
   }
 
@@ -229,13 +234,13 @@ final class WaitingRules {
     for (TrafficCall load : key.loads()) {
       if (load.ending == Ending.VALUE
           && load.sharesProcess(call)
-          && load.released + SLACK < call.missed) {
-        since = load.released;
+          && load.releasedAt + SLACK < call.missedAt) {
+        since = load.releasedAt;
       }
     }
     List<TrafficCall> withoutValue =
         key.otherLoads(call, since - SLACK, call.loadStart)
-            .filter(load -> load.yieldedNoValue() && load.released <= call.loadStart)
+            .filter(load -> load.yieldedNoValue() && load.releasedAt <= call.loadStart)
             .toList();
     return withoutValue.stream()
         .filter(load -> call.loadStart <= bypassEnd(load))
@@ -261,10 +266,10 @@ final class WaitingRules {
                       other ->
                           key.isWritten(
                               other.loadStart - SLACK,
-                              Math.min(other.released + SLACK, load.loadStart)))
+                              Math.min(other.releasedAt + SLACK, load.loadStart)))
                   .mapToLong(other -> other.loadStart)
                   .reduce(load.loadStart, Math::min);
-          return load.released + 2 * (load.released - start) + 3 * SLACK;
+          return load.releasedAt + 2 * (load.releasedAt - start) + 3 * SLACK;
         });
   }
 
@@ -277,24 +282,24 @@ final class WaitingRules {
   /** Returns whether a waiter saw two loads fail, even with an invalidated value between them. */
   private boolean isSecondFailureForWaiter(TrafficCall load, long now) {
     return key.calls().stream()
-        .filter(waiter -> waiter.waitsAt(load.released))
+        .filter(waiter -> waiter.waitsAt(load.releasedAt))
         .anyMatch(
             waiter ->
-                key.otherLoads(load, waiter.missed, now)
-                    .filter(other -> other.yieldedNoValue() && other.released <= now)
-                    .anyMatch(other -> waiter.waitsAt(other.released)));
+                key.otherLoads(load, waiter.missedAt, now)
+                    .filter(other -> other.yieldedNoValue() && other.releasedAt <= now)
+                    .anyMatch(other -> waiter.waitsAt(other.releasedAt)));
   }
 
   /** Returns whether this load serves a local waiter that has already waited for two lost loads. */
   private boolean followsLostLoads(TrafficCall call, List<TrafficCall> beside) {
     long now = call.loadStart;
     boolean shares =
-        world.shape.tenants
+        world.shape.hasTenants
             || beside.stream()
                 .noneMatch(load -> load.sharesProcess(call) && load.loadStart > now - SLACK);
     return shares
         && key.calls().stream()
-            .filter(waiter -> waiter.sharesProcess(call) && waiter.missed <= now)
+            .filter(waiter -> waiter.sharesProcess(call) && waiter.missedAt <= now)
             .filter(waiter -> waiter.waitEnd() >= now - SLACK)
             .anyMatch(
                 waiter ->
@@ -313,11 +318,11 @@ final class WaitingRules {
         && !world.shortages.mayHaveDelayed(call)
         && call.lastReadSucceeded
         && now > answering
-        && !world.shape.tenants
+        && !world.shape.hasTenants
         && key.otherLoads(call, now, now).anyMatch(call::sharesProcess)
         && key.otherLoads(call, now, now).noneMatch(load -> mayStopWaitingForCommit(call, load))
-        && key.otherLoads(call, call.missed, now).allMatch(load -> load.released > now)) {
-      world.violate(Invariant.I29, call + " hedged a load without asking Redis");
+        && key.otherLoads(call, call.missedAt, now).allMatch(load -> load.releasedAt > now)) {
+      world.reportViolation(Invariant.I29, call + " hedged a load without asking Redis");
     }
   }
 
@@ -327,7 +332,7 @@ final class WaitingRules {
       if (call.hasDeferredPuts && world.waitsOnlyForLoads(call)) {
         long waited = commitWait(world, call);
         if (waited > BRIEF_COMMIT_WAIT) {
-          world.violate(Invariant.I26, call + " waited for a commit for " + millis(waited));
+          world.reportViolation(Invariant.I26, call + " waited for a commit for " + millis(waited));
         }
       }
     }
@@ -341,9 +346,9 @@ final class WaitingRules {
         world
             .history
             .of(call.arrival.key())
-            .otherLoads(call, call.missed, call.waitEnd() - SLACK)
+            .otherLoads(call, call.missedAt, call.waitEnd() - SLACK)
             .mapToLong(load -> load.loadEnd)
-            .reduce(call.missed, Math::max);
+            .reduce(call.missedAt, Math::max);
 
     return Math.max(0, call.waitEnd() - loaded - SLACK);
   }

@@ -67,7 +67,8 @@ abstract class World {
   }
 
   private void addServer(int index) {
-    InMemoryRedis server = new InMemoryRedis(new ServerEnvironment(rate(), random.split()));
+    InMemoryRedis server =
+        new InMemoryRedis(new ServerEnvironment(randomClockRate(), random.split()));
     server.setInterceptor(
         request -> {
           RequestFate fate =
@@ -84,7 +85,7 @@ abstract class World {
         fate.requestDelay(), fate.executed(), null, fate.replyDelay(), fate.answer());
   }
 
-  private double rate() {
+  private double randomClockRate() {
     return clocksDrift ? CLOCK_RATES[random.nextInt(CLOCK_RATES.length)] : 1;
   }
 
@@ -130,7 +131,7 @@ abstract class World {
 
   Machine newMachine() {
     long wrong = random.nextInt(3) == 0 ? random.nextLong(-3_600_000, 3_600_000) : 0;
-    return new Machine(scheduler, random.split(), rate(), wrong);
+    return new Machine(scheduler, random.split(), randomClockRate(), wrong);
   }
 
   /** Returns a unique connection name, whose first letter identifies the process. */
@@ -183,7 +184,7 @@ abstract class World {
       return run();
     } catch (RuntimeException | AssertionError e) {
       StackTraceElement[] stack = e.getStackTrace();
-      violate(Invariant.I13, e + (stack.length == 0 ? "" : " at " + stack[0]));
+      reportViolation(Invariant.I13, e + (stack.length == 0 ? "" : " at " + stack[0]));
       return violation;
     }
   }
@@ -196,7 +197,7 @@ abstract class World {
     return violation;
   }
 
-  void violate(Invariant invariant, String what) {
+  void reportViolation(Invariant invariant, String what) {
     if (violation == null) {
       violation = new Violation(invariant, what, scheduler.now());
       trace.add("CHECK", () -> "VIOLATION " + invariant + ": " + what);

@@ -71,7 +71,7 @@ final class AdvisedLimitTest {
                 .mapToLong(call -> world.history.inProgressAt(call.start))
                 .max()
                 .orElseThrow(),
-            calls.stream().mapToLong(call -> call.answered - call.start).max().orElseThrow()
+            calls.stream().mapToLong(call -> call.answeredAt - call.start).max().orElseThrow()
                 / 1_000_000L);
     System.out.printf(
         Locale.ROOT, "%s, %s: %s%n", name, limit == null ? "no limit" : limit, result);

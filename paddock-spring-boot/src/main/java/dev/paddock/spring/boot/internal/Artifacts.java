@@ -6,13 +6,13 @@ package dev.paddock.spring.boot.internal;
 
 /** Detects by their marker files which of Paddock's Spring artifacts the application depends on. */
 public final class Artifacts {
-  public static final String ADOPT = "META-INF/paddock/adopt";
-  public static final String MANAGER = "META-INF/paddock/manager";
+  public static final String ADOPT_MARKER = "META-INF/paddock/adopt";
+  public static final String MANAGER_MARKER = "META-INF/paddock/manager";
 
   private Artifacts() {}
 
   /** Returns whether only {@code paddock-spring-boot-adopt} has pulled in this module. */
   public static boolean adoptsOnly(ClassLoader loader) {
-    return loader.getResource(ADOPT) != null && loader.getResource(MANAGER) == null;
+    return loader.getResource(ADOPT_MARKER) != null && loader.getResource(MANAGER_MARKER) == null;
   }
 }

@@ -19,31 +19,32 @@ import org.springframework.util.ReflectionUtils;
 
 /** Detects the features of the application's Spring and Redis client versions. */
 public final class Capabilities {
-  public static final String LISTENER =
+  public static final String TRANSACTION_LISTENER_CLASS =
       "org.springframework.transaction.TransactionExecutionListener";
   public static final String LETTUCE_OPTION =
       "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
-  public static final boolean ASYNC_RESULTS = has(Cache.class, "retrieve");
+  public static final boolean CACHES_ASYNC_RESULTS = declaresMethod(Cache.class, "retrieve");
 
   /** Whether the interceptor has hooks for {@code sync} and async lookups (Spring Boot 3.4+). */
-  public static final boolean LOOKUP_HOOKS = has(CacheAspectSupport.class, "doRetrieve");
+  public static final boolean HAS_LOOKUP_HOOKS =
+      declaresMethod(CacheAspectSupport.class, "doRetrieve");
 
   /** Whether {@code Cache.get(key, Callable)} reaches the writer as one call (Spring Boot 3.4+). */
-  public static final boolean WRITER_LOADS =
+  public static final boolean WRITER_ACCEPTS_LOADER =
       Arrays.stream(RedisCacheWriter.class.getMethods())
           .anyMatch(method -> method.getName().equals("get") && method.getParameterCount() == 5);
 
   /** Whether transaction managers accept the listener that the outbox needs (Spring Boot 3.2+). */
-  public static final boolean TRANSACTION_LISTENERS = isPresent(LISTENER);
+  public static final boolean TRANSACTION_LISTENERS = isPresent(TRANSACTION_LISTENER_CLASS);
 
   /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
   public static final boolean OWN_LETTUCE_CONNECTIONS = isPresent(LETTUCE_OPTION);
 
   /** Why Spring's cache interceptor cannot be replaced, or null if it can. */
-  public static final @Nullable String INTERCEPTOR_OBSTACLE =
-      missing(
+  public static final @Nullable String INTERCEPTOR_UNSUPPORTED_REASON =
+      describeMissingMethod(
               CacheAspectSupport.class,
               "execute",
               "getOperationContext",
@@ -54,7 +55,7 @@ public final class Capabilities {
           .orElse(null);
 
   /** Why cache writers cannot be adopted on this Spring version, or null if they can. */
-  public static final @Nullable String WRITER_OBSTACLE =
+  public static final @Nullable String WRITER_UNSUPPORTED_REASON =
       unknownCommand(RedisCacheWriter.class).orElse(null);
 
   private Capabilities() {}
@@ -65,9 +66,9 @@ public final class Capabilities {
   }
 
   /** Describes the first of these methods that a type lacks. */
-  public static Optional<String> missing(Class<?> type, String... methods) {
+  public static Optional<String> describeMissingMethod(Class<?> type, String... methods) {
     return Stream.of(methods)
-        .filter(name -> !has(type, name))
+        .filter(name -> !declaresMethod(type, name))
         .findFirst()
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
@@ -95,7 +96,7 @@ public final class Capabilities {
         .map(name -> "this version of Paddock does not know RedisCacheWriter." + name);
   }
 
-  private static boolean has(Class<?> type, String method) {
+  private static boolean declaresMethod(Class<?> type, String method) {
     return Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
         .anyMatch(each -> each.getName().equals(method));
   }

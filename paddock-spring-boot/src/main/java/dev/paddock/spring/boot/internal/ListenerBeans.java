@@ -39,7 +39,7 @@ public final class ListenerBeans<L> {
    * Returns the listeners to register with an engine. Until the beans exist, that is the given
    * relay, which must call {@link #emit}.
    */
-  public List<L> orRelay(L relay) {
+  public List<L> listenersOrRelay(L relay) {
     List<L> known = listeners;
     if (known != null) {
       return known;

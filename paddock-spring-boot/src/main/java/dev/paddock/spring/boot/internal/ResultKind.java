@@ -31,7 +31,7 @@ public enum ResultKind {
 
   public static ResultKind of(Method method) {
     ResultKind kind = requireNonNull(BY_METHOD.computeIfAbsent(method, ResultKind::classify));
-    return kind == BLOCKING || Capabilities.ASYNC_RESULTS ? kind : UNSUPPORTED;
+    return kind == BLOCKING || Capabilities.CACHES_ASYNC_RESULTS ? kind : UNSUPPORTED;
   }
 
   private static ResultKind classify(Method method) {

@@ -50,7 +50,7 @@ public final class SpringInternals {
   private static final boolean HAS_BACKGROUND_WRITES =
       ClassUtils.hasMethod(RedisCacheWriter.class, "evict", String.class, byte[].class);
 
-  private static final ClassValue<List<Field>> ACCESSIBLE =
+  private static final ClassValue<List<Field>> ACCESSIBLE_FIELDS =
       new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
@@ -101,19 +101,19 @@ public final class SpringInternals {
   private SpringInternals() {}
 
   public static List<Reference> references(Object owner) {
-    return ACCESSIBLE.get(owner.getClass()).stream()
+    return ACCESSIBLE_FIELDS.get(owner.getClass()).stream()
         .map(field -> new Reference(owner, field))
         .toList();
   }
 
   /** Describes the instance fields of a class and its superclasses. */
   public static List<? extends Member> fields(Class<?> type) {
-    return ACCESSIBLE.get(type);
+    return ACCESSIBLE_FIELDS.get(type);
   }
 
   /** Gives an instance of a subclass the same field values as the source. */
   public static void copyFields(Object source, Object copy) throws IllegalAccessException {
-    for (Field field : ACCESSIBLE.get(source.getClass())) {
+    for (Field field : ACCESSIBLE_FIELDS.get(source.getClass())) {
       field.set(copy, field.get(source));
     }
   }
@@ -253,7 +253,7 @@ public final class SpringInternals {
   }
 
   private static @Nullable Field field(Object owner, String name, Class<?> type, String loss) {
-    for (Field field : ACCESSIBLE.get(owner.getClass())) {
+    for (Field field : ACCESSIBLE_FIELDS.get(owner.getClass())) {
       if (field.getName().equals(name) && ClassUtils.isAssignable(type, field.getType())) {
         return field;
       }

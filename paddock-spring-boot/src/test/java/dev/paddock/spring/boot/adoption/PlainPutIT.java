@@ -42,7 +42,9 @@ final class PlainPutIT {
     for (String name : List.of("books::1", "aside", "pipelined")) {
       KeyRange key = new KeyRange(name, false);
       redis.console().command("SET", AdoptedForm.leaseKey(key.bytes()), "a load");
-      redis.console().command("SET", AdoptedForm.leaseKey(key.twin().bytes()), "a load");
+      redis
+          .console()
+          .command("SET", AdoptedForm.leaseKey(key.toggleSignalPrefix().bytes()), "a load");
     }
     CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
     app.library.save("1", "new");

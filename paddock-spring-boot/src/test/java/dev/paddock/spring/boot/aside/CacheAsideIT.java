@@ -598,7 +598,9 @@ final class CacheAsideIT {
   private static List<byte[]> leasesOnBothRoutes(String key) {
     KeyRange direct = new KeyRange(key, false);
     List<byte[]> leases =
-        List.of(AdoptedForm.leaseKey(direct.bytes()), AdoptedForm.leaseKey(direct.twin().bytes()));
+        List.of(
+            AdoptedForm.leaseKey(direct.bytes()),
+            AdoptedForm.leaseKey(direct.toggleSignalPrefix().bytes()));
     leases.forEach(lease -> redis.command("SET", lease, "a load in another process"));
     return leases;
   }

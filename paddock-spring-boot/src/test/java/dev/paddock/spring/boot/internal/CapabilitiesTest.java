@@ -17,7 +17,7 @@ final class CapabilitiesTest {
 
   @Test
   void writer_withAnUnknownCommand_isNamed() {
-    assertThat(Capabilities.WRITER_OBSTACLE).isNull();
+    assertThat(Capabilities.WRITER_UNSUPPORTED_REASON).isNull();
     assertThat(Capabilities.unknownCommand(FutureWriter.class))
         .get()
         .asString()
@@ -26,8 +26,8 @@ final class CapabilitiesTest {
 
   @Test
   void missingMethod_isNamed() {
-    assertThat(Capabilities.INTERCEPTOR_OBSTACLE).isNull();
-    assertThat(Capabilities.missing(FutureWriter.class, "put", "purge"))
+    assertThat(Capabilities.INTERCEPTOR_UNSUPPORTED_REASON).isNull();
+    assertThat(Capabilities.describeMissingMethod(FutureWriter.class, "put", "purge"))
         .contains("this version of Spring has no FutureWriter.purge");
   }
 }

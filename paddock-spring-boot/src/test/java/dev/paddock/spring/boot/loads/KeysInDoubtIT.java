@@ -78,7 +78,7 @@ final class KeysInDoubtIT {
 
   /** The fronts on which plain Spring lets callers share a load. */
   static Stream<Front> sharedBySpring() {
-    return Capabilities.WRITER_LOADS
+    return Capabilities.WRITER_ACCEPTS_LOADER
         ? Stream.of(Front.LOCKING)
         : Stream.of(Front.LOCKING, Front.SYNC);
   }

@@ -567,7 +567,8 @@ final class OutboxIT {
   @Test
   void deliveryOfAnEviction_revokesTheLeaseOfTheSignalledRouteToo() throws SQLException {
     Instance app = start(Instance.ADOPTED, false, "paddock.outbox.poll-interval=50ms");
-    byte[] lease = AdoptedForm.leaseKey(new KeyRange("books::1", false).twin().bytes());
+    byte[] lease =
+        AdoptedForm.leaseKey(new KeyRange("books::1", false).toggleSignalPrefix().bytes());
     beforeCommit = () -> redis.console().command("SET", lease, "a load of the old row");
     crashing = true;
 

@@ -73,7 +73,8 @@ final class PropertiesPageTest {
 
   private static String kindsThatRead(String name) {
     boolean needsValues =
-        AdoptedOptions.OWN_NAMES.contains(name) || AdoptedOptions.NOT_COORDINATED.contains(name);
+        AdoptedOptions.PER_CACHE_PROPERTIES.contains(name)
+            || AdoptedOptions.IGNORED_WHEN_COORDINATED.contains(name);
     return switch (name) {
       case "enabled" -> "all";
       case "adopt" -> "adopted, coordinated";
@@ -84,7 +85,7 @@ final class PropertiesPageTest {
         if (needsValues) {
           yield "adopted, cache-aside, own";
         }
-        yield AdoptedOptions.NAMES.contains(name) ? "all" : "own";
+        yield AdoptedOptions.INHERITED_PROPERTIES.contains(name) ? "all" : "own";
       }
     };
   }

@@ -58,7 +58,7 @@ record CacheReport(
 
   private static String unprotectedNote() {
     return "misses of code that calls get and then put are not protected; replace both calls with "
-        + (Capabilities.WRITER_LOADS
+        + (Capabilities.WRITER_ACCEPTS_LOADER
             ? "cache.get(key, () -> load(key))"
             : "@Cacheable on the method that loads");
   }

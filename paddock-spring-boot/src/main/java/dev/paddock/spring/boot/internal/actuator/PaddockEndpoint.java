@@ -274,9 +274,9 @@ public final class PaddockEndpoint {
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());
     Map<String, Object> hot = new LinkedHashMap<>();
-    hot.put("mostLoaded", top(engines, hotKeys::mostLoaded));
-    hot.put("mostWaitedFor", top(engines, hotKeys::mostWaitedFor));
-    hot.put("mostContended", top(engines, hotKeys::mostContended));
+    hot.put("mostLoaded", topKeys(engines, hotKeys::mostLoaded));
+    hot.put("mostWaitedFor", topKeys(engines, hotKeys::mostWaitedFor));
+    hot.put("mostContended", topKeys(engines, hotKeys::mostContended));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("enabled", engines.values().stream().anyMatch(Cache::isEnabled));
     all.put("mode", known.adopted() ? "adopted" : "native");
@@ -295,7 +295,7 @@ public final class PaddockEndpoint {
     return all;
   }
 
-  private List<Map<String, Object>> top(
+  private List<Map<String, Object>> topKeys(
       Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> most) {
     return most.apply(Integer.MAX_VALUE).stream()
         .filter(hot -> engines.containsKey(hot.cache()))

@@ -37,20 +37,22 @@ public record PaddockHealth(String status, Map<String, Object> details) {
   /** How long a failure degrades health, even if commands to other shards succeed meanwhile. */
   private static final Duration FAILURE_WINDOW = Duration.ofSeconds(10);
 
-  private static final Duration OUTBOX_LAG = Duration.ofSeconds(30);
+  private static final Duration MAX_OUTBOX_LAG = Duration.ofSeconds(30);
 
   public static PaddockHealth of(ConfigurableListableBeanFactory beans) {
-    return of(Protection.engines(beans), Protection.problems(beans)).with(Outboxes.states(beans));
+    return of(Protection.engines(beans), Protection.problems(beans))
+        .withOutboxes(Outboxes.states(beans));
   }
 
-  PaddockHealth with(Map<String, OutboxState> outboxes) {
+  PaddockHealth withOutboxes(Map<String, OutboxState> outboxes) {
     if (outboxes.isEmpty()) {
       return this;
     }
     boolean lagging =
         outboxes.values().stream()
             .anyMatch(
-                state -> !state.databaseAvailable() || state.oldestAge().compareTo(OUTBOX_LAG) > 0);
+                state ->
+                    !state.databaseAvailable() || state.oldestAge().compareTo(MAX_OUTBOX_LAG) > 0);
     Map<String, Object> all = new LinkedHashMap<>(details);
     all.put("outbox", describe(outboxes));
     return new PaddockHealth(lagging && status.equals(UP) ? DEGRADED : status, all);

@@ -28,17 +28,17 @@ final class Reloads {
 
   /** A key's recent reloads, newest first. */
   private record History(String cache, long loadedNanos, List<Reload> reloads) {
-    History after(long startNanos, long endNanos, boolean waited) {
+    History afterLoad(long startNanos, long endNanos, boolean waited) {
       if (startNanos - loadedNanos > 0) {
-        return with(endNanos, new Reload(endNanos - loadedNanos, waited), 0);
+        return withNewest(endNanos, new Reload(endNanos - loadedNanos, waited), 0);
       }
       // This event belongs to the load that is already recorded.
       return waited && !reloads.isEmpty() && !reloads.get(0).awaited
-          ? with(loadedNanos, new Reload(reloads.get(0).nanos, true), 1)
+          ? withNewest(loadedNanos, new Reload(reloads.get(0).nanos, true), 1)
           : this;
     }
 
-    private History with(long nanos, Reload newest, int replaced) {
+    private History withNewest(long nanos, Reload newest, int replaced) {
       return new History(
           cache,
           nanos,
@@ -71,7 +71,7 @@ final class Reloads {
     History known = keys.get(id);
     long now = clock.getAsLong();
     if (known != null) {
-      keys.put(id, known.after(now - took.toNanos(), now, waited));
+      keys.put(id, known.afterLoad(now - took.toNanos(), now, waited));
     } else if (waited) {
       keys.put(id, new History(event.cache(), now, List.of()));
     }

@@ -74,7 +74,8 @@ final class Reports {
         all.putIfAbsent(cache.name(), nativeReport(paddock, cache, managed.get(cache.name())));
       }
     }
-    Map<String, CacheExpiry.Known> expiries = CacheExpiry.known(managers, rows);
+    Map<String, CacheExpiry.ConfiguredExpiry> expiries =
+        CacheExpiry.configuredExpiries(managers, rows);
     Protection.adoptedStores(beans)
         .flatMap(
             store ->
@@ -103,7 +104,7 @@ final class Reports {
 
   /** Reports on an adopted cache, adding up the counts of all its engines. */
   private CacheReport adoptedReport(
-      String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
+      String name, List<Adopted> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<Part> parts =
         same.stream().map(each -> new Part(each.paddock, each.cache.engine())).toList();
     ReportStats whileOn =
@@ -145,10 +146,10 @@ final class Reports {
     boolean mayRefresh =
         cache.options().refreshesEarly()
             && (adopted.usages.contains(CacheUsage.ASIDE)
-                || CacheExpiry.obstacle(managers, cache.name(), cache.options()) == null);
+                || CacheExpiry.whyNoEarlyRefresh(managers, cache.name(), cache.options()) == null);
     return cache
         .options()
-        .inForce(
+        .effectiveSettings(
             cache.engine().configuration(),
             adopted.usages.equals(Set.of(CacheUsage.COORDINATED)),
             mayRefresh);

@@ -93,7 +93,7 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Adopts a cache that a method is about to use, in case its manager was not found at startup. */
-  public void inspect(Cache cache) {
+  public void adoptIfNew(Cache cache) {
     if (!inspected.containsKey(cache)) {
       adopt(cache);
       inspected.put(cache, true);
@@ -106,7 +106,7 @@ public final class Adoption implements AutoCloseable {
       return;
     }
     for (CacheGraph.WriterField found : new CacheGraph(root).writerFields()) {
-      if (!AdoptedWriter.isAdopted(found.writer()) && refusal(found.writer()) == null) {
+      if (!AdoptedWriter.isAdopted(found.writer()) && whyNotAdopted(found.writer()) == null) {
         attach(found);
       }
     }
@@ -166,8 +166,8 @@ public final class Adoption implements AutoCloseable {
 
   /** Returns the store for a writer's connection factory, or null after {@link #close}. */
   private @Nullable AdoptedStore storeFor(RedisCacheWriter writer) {
-    if (Capabilities.WRITER_OBSTACLE != null) {
-      throw new IllegalStateException(Capabilities.WRITER_OBSTACLE);
+    if (Capabilities.WRITER_UNSUPPORTED_REASON != null) {
+      throw new IllegalStateException(Capabilities.WRITER_UNSUPPORTED_REASON);
     }
     AdoptedStore store = store(factoryOf(writer), SpringInternals.writesInBackground(writer));
     if (store == null && !closed) {
@@ -247,7 +247,7 @@ public final class Adoption implements AutoCloseable {
     if (store == null || !store.route().isRetired()) {
       return store;
     }
-    store.retire();
+    store.closeInBackground();
     long now = System.nanoTime();
     long next = nextReopenNanos.get();
     if (now - next < 0 || !nextReopenNanos.compareAndSet(next, now + REOPEN_NANOS)) {
@@ -266,7 +266,7 @@ public final class Adoption implements AutoCloseable {
       AdoptedStore store = existingStore(factory);
       if (store != null) {
         if (background) {
-          store.route().followBackgroundWrites();
+          store.route().preferReactiveConnection();
         }
         return store;
       }
@@ -295,7 +295,7 @@ public final class Adoption implements AutoCloseable {
       }
       FactoryRoute route = new FactoryRoute(factory, plain, signalledLoads);
       if (background) {
-        route.followBackgroundWrites();
+        route.preferReactiveConnection();
       }
       AdoptedStore store = open.apply(route);
       try {
@@ -327,7 +327,7 @@ public final class Adoption implements AutoCloseable {
     return store;
   }
 
-  public @Nullable String refusal(RedisCacheWriter writer) {
+  public @Nullable String whyNotAdopted(RedisCacheWriter writer) {
     return refusals.get(unwrapped(writer).getClass());
   }
 

@@ -38,7 +38,7 @@ public final class CacheExpiry {
    */
   public static @Nullable Duration of(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
-    RedisCache redis = behind(cache, read.cache().name());
+    RedisCache redis = redisCacheBehind(cache, read.cache().name());
     if (redis == null || hasTimeToIdle(redis.getCacheConfiguration())) {
       return null;
     }
@@ -51,7 +51,7 @@ public final class CacheExpiry {
   }
 
   /** Returns the Redis cache of that name behind any decorators, or null. */
-  static @Nullable RedisCache behind(@Nullable Cache cache, String name) {
+  static @Nullable RedisCache redisCacheBehind(@Nullable Cache cache, String name) {
     return cache instanceof RedisCache plain
         ? plain
         : new CacheGraph(cache)
@@ -74,19 +74,21 @@ public final class CacheExpiry {
     return TTL_FUNCTION != null && configuration.isTimeToIdleEnabled();
   }
 
-  public static @Nullable String obstacle(List<?> managers, String name, AdoptedOptions options) {
+  public static @Nullable String whyNoEarlyRefresh(
+      List<?> managers, String name, AdoptedOptions options) {
     // With several managers, it is not known here which one a method uses.
     List<@Nullable String> obstacles = new ArrayList<>();
     for (Object manager : managers) {
       CacheGraph graph = new CacheGraph(manager);
       if (!graph.writerFields().isEmpty()) {
-        obstacles.add(obstacle(graph, name, options));
+        obstacles.add(whyNoEarlyRefresh(graph, name, options));
       }
     }
     return obstacles.isEmpty() || obstacles.contains(null) ? null : obstacles.get(0);
   }
 
-  private static @Nullable String obstacle(CacheGraph graph, String name, AdoptedOptions options) {
+  private static @Nullable String whyNoEarlyRefresh(
+      CacheGraph graph, String name, AdoptedOptions options) {
     if (graph.writerFields().stream().noneMatch(f -> AdoptedWriter.isDirect(f.writer()))) {
       return "its values pass through a custom cache writer or connection factory";
     }
@@ -123,11 +125,12 @@ public final class CacheExpiry {
    * @param timeToLive zero if values never expire; null if a function decides, or managers disagree
    * @param mayRefresh whether early refresh would work, given a TTL
    */
-  public record Known(@Nullable Duration timeToLive, boolean mayRefresh) {}
+  public record ConfiguredExpiry(@Nullable Duration timeToLive, boolean mayRefresh) {}
 
   /** Describes the Redis caches that the managers have created, by their names in the report. */
-  public static Map<String, Known> known(List<?> managers, UnaryOperator<String> names) {
-    Map<String, Known> all = new HashMap<>();
+  public static Map<String, ConfiguredExpiry> configuredExpiries(
+      List<?> managers, UnaryOperator<String> names) {
+    Map<String, ConfiguredExpiry> all = new HashMap<>();
     managers.stream()
         .flatMap(manager -> new CacheGraph(manager).all(RedisCache.class))
         .forEach(
@@ -135,10 +138,10 @@ public final class CacheExpiry {
               RedisCacheConfiguration config = cache.getCacheConfiguration();
               all.merge(
                   names.apply(cache.getName()),
-                  new Known(
+                  new ConfiguredExpiry(
                       fixedTtl(config),
                       !hasTimeToIdle(config) && AdoptedWriter.isDirect(cache.getNativeCache())),
-                  (one, other) -> one.equals(other) ? one : new Known(null, false));
+                  (one, other) -> one.equals(other) ? one : new ConfiguredExpiry(null, false));
             });
     return all;
   }

@@ -27,14 +27,14 @@ import org.springframework.data.redis.cache.RedisCache;
 public final class CacheNames {
   private final PaddockProperties properties;
   private final ProtectionSwitch modes;
-  private final Map<Cache, String> decorated = new WeakIdentityMap<>();
+  private final Map<Cache, String> redisNameByDecorator = new WeakIdentityMap<>();
 
   CacheNames(PaddockProperties properties, ProtectionSwitch modes) {
     this.properties = properties;
     this.modes = modes;
   }
 
-  public void learn(Set<String> names, Collection<? extends Cache> caches) {
+  public void recordRenames(Set<String> names, Collection<? extends Cache> caches) {
     if (names.size() != caches.size()) {
       return;
     }
@@ -61,7 +61,7 @@ public final class CacheNames {
     }
     return cache instanceof RedisCache
         ? cache.getName()
-        : decorated.computeIfAbsent(cache, CacheNames::nameBehind);
+        : redisNameByDecorator.computeIfAbsent(cache, CacheNames::nameBehind);
   }
 
   /**

@@ -58,7 +58,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
                       .reflection()
                       .registerType(provider.type(), MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS));
     }
-    for (List<String> names : List.of(JsonCodecs.CLASSES_3, JsonCodecs.CLASSES_2)) {
+    for (List<String> names : List.of(JsonCodecs.JACKSON_3_CLASSES, JsonCodecs.JACKSON_2_CLASSES)) {
       names.forEach(name -> hints.reflection().registerTypeIfPresent(loader, name, type -> {}));
     }
     hints.reflection().registerType(SimpleKey.class, type -> type.withField("params"));
@@ -104,13 +104,19 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
 
   /** Registers the classes and files that {@link Capabilities} and {@link Artifacts} look for. */
   private static void registerProbes(RuntimeHints hints, @Nullable ClassLoader loader) {
-    hints.resources().registerPattern(Artifacts.ADOPT).registerPattern(Artifacts.MANAGER);
+    hints
+        .resources()
+        .registerPattern(Artifacts.ADOPT_MARKER)
+        .registerPattern(Artifacts.MANAGER_MARKER);
     for (Class<?> type :
         List.of(Cache.class, CacheAspectSupport.class, AbstractCacheInvoker.class)) {
       hints.reflection().registerType(type, MemberCategory.INVOKE_DECLARED_METHODS);
     }
     for (String name :
-        List.of(Capabilities.LISTENER, Capabilities.LETTUCE_OPTION, CallTrace.TRACER)) {
+        List.of(
+            Capabilities.TRANSACTION_LISTENER_CLASS,
+            Capabilities.LETTUCE_OPTION,
+            CallTrace.TRACER)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }
   }

@@ -24,7 +24,8 @@ public final class CacheInterceptorProcessor implements BeanPostProcessor, Prior
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    return bean.getClass() == CacheInterceptor.class && Capabilities.INTERCEPTOR_OBSTACLE == null
+    return bean.getClass() == CacheInterceptor.class
+            && Capabilities.INTERCEPTOR_UNSUPPORTED_REASON == null
         ? new ProtectingCacheInterceptor(
             (CacheInterceptor) bean,
             beans,

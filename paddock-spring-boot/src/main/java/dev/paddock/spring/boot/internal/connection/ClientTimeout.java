@@ -18,7 +18,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  */
 public final class ClientTimeout {
   /** The prefix of Spring Boot's Redis properties. */
-  public static final String PROPERTIES =
+  public static final String PROPERTY_PREFIX =
       String.valueOf(SpringBootVersion.getVersion()).startsWith("2.")
           ? "spring.redis"
           : "spring.data.redis";
@@ -43,7 +43,7 @@ public final class ClientTimeout {
     if (!isMadeByBoot(target, beans)) {
       return wait + "commandTimeout in the factory's LettuceClientConfiguration.";
     }
-    String property = PROPERTIES + ".timeout";
+    String property = PROPERTY_PREFIX + ".timeout";
     return environment.containsProperty(property) ? "" : wait + property + "=2s, for example.";
   }
 

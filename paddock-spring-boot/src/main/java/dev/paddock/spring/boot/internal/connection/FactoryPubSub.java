@@ -61,7 +61,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
    * The last channel, kept subscribed for a while after its last use. Otherwise Lettuce would open
    * a new connection for the next stampede.
    */
-  private @Nullable ByteBuffer lingering;
+  private @Nullable ByteBuffer lingeringChannel;
 
   private long lingeringSince;
 
@@ -113,13 +113,13 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   private void add(ByteBuffer channel) {
     if (connection == null) {
-      borrow(channel.array());
+      connectAndSubscribe(channel.array());
     } else {
       subscription().subscribe(channel.array());
     }
     channels.add(channel);
-    ByteBuffer unwanted = lingering;
-    lingering = null;
+    ByteBuffer unwanted = lingeringChannel;
+    lingeringChannel = null;
     if (unwanted != null && !unwanted.equals(channel)) {
       remove(unwanted);
     }
@@ -131,14 +131,14 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
         subscription().unsubscribe(channel.array());
       }
     } else if (FactoryStores.isLettuce(factory)) {
-      lingering = channel;
+      lingeringChannel = channel;
       lingeringSince = System.nanoTime();
     } else {
       release();
     }
   }
 
-  private void borrow(byte[] first) {
+  private void connectAndSubscribe(byte[] first) {
     RedisConnection borrowed = factory.getConnection();
     connection = borrowed;
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
@@ -169,7 +169,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
           }
           if (FactoryStores.isStopped(factory)) {
             events.failed(null);
-          } else if (lingering != null && System.nanoTime() - lingeringSince >= LINGER.toNanos()) {
+          } else if (lingeringChannel != null
+              && System.nanoTime() - lingeringSince >= LINGER.toNanos()) {
             release();
           } else {
             checkLater(borrowed);
@@ -190,7 +191,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     }
     channels.clear();
     connection = null;
-    lingering = null;
+    lingeringChannel = null;
     Workers.awaitQuietly(reader, TIMEOUT);
     reader.whenComplete((ended, failure) -> borrowed.close());
   }

@@ -31,10 +31,10 @@ public final class FactoryStores {
 
   static final String REDISSON = "org.redisson.spring.data.connection.RedissonConnectionFactory";
 
-  private static final String ONE_DATABASE =
+  private static final String ONE_DATABASE_WARNING =
       "the Paddock bean and locks bypass it, and use one database for all callers";
 
-  static final String NO_CACHING =
+  static final String NO_CACHING_WARNING =
       "Paddock's own cache manager caches nothing, and each call runs its method. Set"
           + " spring.cache.type=redis, with @EnableCaching, to use Spring's manager, which Paddock"
           + " protects";
@@ -66,14 +66,14 @@ public final class FactoryStores {
     if (!forManager || interception.switchesOwnCachesOff()) {
       return usual;
     }
-    Repointing repointing = new Repointing(target);
-    interception.ownCachesOff = repointing::hasHappened;
+    AddressChangeDetector repointing = new AddressChangeDetector(target);
+    interception.ownCachesOff = repointing::hasAddressChanged;
     // Check on every attempt, because the factory may be repointed before its first server ever
     // answers.
     return (environment, options) ->
-        lends || repointing.hasHappened()
+        lends || repointing.hasAddressChanged()
             ? lent.open(environment, options)
-            : FollowingStore.of(
+            : AddressFollowingStore.of(
                 usual.open(environment, options),
                 repointing,
                 () ->
@@ -97,13 +97,15 @@ public final class FactoryStores {
       return null;
     }
     RedisConnectionFactory unwrapped = interception.unwrap(factory);
-    String obstacle = interception.obstacle(unwrapped);
+    String obstacle = interception.interceptingClassName(unwrapped);
     if (obstacle != null && (isLettuce(unwrapped) || isJedisOrRedisson(unwrapped))) {
       if (forManager) {
         interception.ownCachesOff = () -> true;
       }
       Logs.of(FactoryStores.class)
-          .warn(Interception.explain(unwrapped, obstacle, forManager ? NO_CACHING : ONE_DATABASE));
+          .warn(
+              Interception.explain(
+                  unwrapped, obstacle, forManager ? NO_CACHING_WARNING : ONE_DATABASE_WARNING));
     }
     return (RedisConnectionFactory) SpringInternals.unproxied(unwrapped);
   }
@@ -111,7 +113,7 @@ public final class FactoryStores {
   /** Returns whether Paddock uses the factory's connections instead of opening its own. */
   private static boolean usesFactoryConnections(
       RedisConnectionFactory factory, Interception interception) {
-    return interception.obstacle(factory) == null
+    return interception.interceptingClassName(factory) == null
         && !(Capabilities.OWN_LETTUCE_CONNECTIONS && isLettuce(factory));
   }
 
@@ -177,7 +179,7 @@ public final class FactoryStores {
   /** Returns the current server and database of a factory, or a constant if they are not known. */
   static Supplier<Object> address(RedisConnectionFactory factory, boolean plain) {
     Object target = SpringInternals.unproxied(factory);
-    if (!plain && Interception.obstacle(target.getClass(), Set.of()) != null) {
+    if (!plain && Interception.interceptingClassName(target.getClass(), Set.of()) != null) {
       return () -> "";
     }
     if (isLettuce(factory)) {

@@ -53,7 +53,7 @@ final class FactorySubscriptions {
   /** Gives the connection back while the application is stopped. Waiters poll meanwhile. */
   void setPaused(boolean on) {
     paused = on;
-    if (on && subscriptions.isUp()) {
+    if (on && subscriptions.isConnected()) {
       subscriptions.reconnect();
       // A command that is still in flight when the client shuts down would never end.
       Workers.awaitQuietly(CompletableFuture.runAsync(() -> {}, control), RELEASE_WAIT);

@@ -11,11 +11,11 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
-import dev.paddock.redis.internal.AnyShard;
+import dev.paddock.redis.internal.AnyShardReader;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spring.boot.internal.connection.Lanes.Lane;
+import dev.paddock.spring.boot.internal.connection.RefreshConnectionSelector.Lane;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -57,14 +57,14 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
    * The reply type to request for scripts. With VALUE, Lettuce keeps only one element of an array.
    * With MULTI, Jedis rejects a single value.
    */
-  private final ReturnType blockingReply;
+  private final ReturnType blockingReturnType;
 
   private final boolean avoidsReplicas;
-  private final AnyShard anyShard;
+  private final AnyShardReader anyShard;
   private volatile boolean probeKeysDenied;
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
-    this(FactoryRoute.following(factory, true), true);
+    this(FactoryRoute.followingAddressChanges(factory, true), true);
     route.enableSubscriptions(environment);
   }
 
@@ -73,14 +73,14 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     this.ownsRoute = ownsRoute;
     this.avoidsReplicas = FactoryStores.maySendScriptsToReplicas(route.factory());
     this.anyShard =
-        new AnyShard(
+        new AnyShardReader(
             FactoryStores.mayBeCluster(route.factory())
-                ? AnyShard.KEYS
-                : AnyShard.KEYS.subList(0, 1),
+                ? AnyShardReader.ROUTING_KEYS
+                : AnyShardReader.ROUTING_KEYS.subList(0, 1),
             (task, nanos) ->
                 CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
     // Only adopted caches use a shared route, and their scripts return a single value.
-    this.blockingReply =
+    this.blockingReturnType =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
   }
 
@@ -105,7 +105,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
             avoidsReplicas
                 ? PrimaryScript.EVALSHA.run(
                     route.factory(), redis, sha1.getBytes(UTF_8), keys, args)
-                : redis.scriptingCommands().evalSha(sha1, blockingReply, keys.length, all),
+                : redis.scriptingCommands().evalSha(sha1, blockingReturnType, keys.length, all),
         () -> commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
   }
 
@@ -118,7 +118,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         redis ->
             avoidsReplicas
                 ? PrimaryScript.EVAL.run(route.factory(), redis, script, keys, args)
-                : redis.scriptingCommands().eval(script, blockingReply, keys.length, all),
+                : redis.scriptingCommands().eval(script, blockingReturnType, keys.length, all),
         () ->
             commands ->
                 commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
@@ -132,7 +132,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     return send(
         keys[0],
         route.laneOf(args),
-        connection -> reply(blocking.apply(connection)),
+        connection -> flattenReply(blocking.apply(connection)),
         () ->
             connection ->
                 reactive
@@ -153,7 +153,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         null,
         Lane.BLOCKING,
         redis ->
-            reply(
+            flattenReply(
                 FactoryStores.isLettuce(factory)
                     ? PrimaryScript.scan(factory, redis, args)
                     : redis.execute("SCAN", args)),
@@ -165,7 +165,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Reads the clock of any shard, because this transport treats all servers as one node. */
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return anyShard.ask(probe -> probeKeysDenied ? plainTime() : scriptTime(probe));
+    return anyShard.send(probe -> probeKeysDenied ? plainTime() : scriptTime(probe));
   }
 
   private CompletionStage<Long> scriptTime(byte[] probe) {
@@ -265,9 +265,9 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
             "the RedisConnectionFactory failed with " + cause.getClass().getName(), null, sent);
   }
 
-  private static List<byte[]> reply(@Nullable Object reply) {
+  private static List<byte[]> flattenReply(@Nullable Object reply) {
     return reply instanceof List<?> parts
-        ? parts.stream().flatMap(part -> reply(part).stream()).toList()
+        ? parts.stream().flatMap(part -> flattenReply(part).stream()).toList()
         : List.of((byte[]) requireNonNull(reply));
   }
 

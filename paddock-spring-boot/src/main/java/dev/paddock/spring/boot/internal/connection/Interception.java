@@ -41,7 +41,7 @@ import org.springframework.util.ReflectionUtils;
  * Only then may Paddock read and write values itself.
  */
 public final class Interception {
-  private static final Set<String> STANDARD =
+  private static final Set<String> STANDARD_CLASSES =
       Set.of(
           FactoryStores.LETTUCE,
           FactoryStores.JEDIS,
@@ -50,16 +50,16 @@ public final class Interception {
           StringRedisTemplate.class.getName());
 
   /** The methods that a subclass can override without affecting any command. */
-  private static final Set<String> LIFECYCLE =
+  private static final Set<String> LIFECYCLE_METHODS =
       Set.of("afterPropertiesSet", "start", "stop", "isRunning", "getPhase", "destroy", "toString");
 
-  private static final ClassValue<Boolean> OVERRIDES =
+  private static final ClassValue<Boolean> HAS_OVERRIDES =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
           Class<?> parent = requireNonNull(type.getSuperclass());
           return Arrays.stream(type.getDeclaredMethods())
-              .filter(method -> !LIFECYCLE.contains(method.getName()))
+              .filter(method -> !LIFECYCLE_METHODS.contains(method.getName()))
               .anyMatch(method -> hasMethod(parent, method));
         }
       };
@@ -88,7 +88,7 @@ public final class Interception {
 
   /** Unwraps each proxy whose advice is all trusted and whose target never changes. */
   public RedisConnectionFactory unwrap(RedisConnectionFactory factory) {
-    return unwrap(factory, this::isFixed);
+    return unwrap(factory, this::hasFixedTarget);
   }
 
   /**
@@ -118,7 +118,7 @@ public final class Interception {
     }
   }
 
-  private boolean isFixed(TargetSource source) {
+  private boolean hasFixedTarget(TargetSource source) {
     // Spring does not reveal which bean a lazy proxy resolves to, so all candidates must be
     // singletons.
     return (isLazy(source) || isBean(source))
@@ -158,26 +158,31 @@ public final class Interception {
   }
 
   /** Returns the name of the advice, target source or subclass that intercepts calls, or null. */
-  @Nullable String obstacle(Object object) {
+  @Nullable String interceptingClassName(Object object) {
     if (!(object instanceof Advised proxy)) {
-      return obstacle(object.getClass(), trusted);
+      return interceptingClassName(object.getClass(), trusted);
     }
     String source = proxy.getTargetSource().getClass().getName();
     Class<?> target = proxy.getTargetClass();
     return firstUntrustedAdvice(proxy)
-        .orElse(trusted.contains(source) && target != null ? obstacle(target, trusted) : source);
+        .orElse(
+            trusted.contains(source) && target != null
+                ? interceptingClassName(target, trusted)
+                : source);
   }
 
   /**
    * Returns the name of a class that is not standard or has untrusted overrides, or null. This also
    * catches proxies that Spring AOP did not create.
    */
-  static @Nullable String obstacle(Class<?> type, Set<String> trusted) {
-    for (Class<?> each = type; !STANDARD.contains(each.getName()); each = each.getSuperclass()) {
+  static @Nullable String interceptingClassName(Class<?> type, Set<String> trusted) {
+    for (Class<?> each = type;
+        !STANDARD_CLASSES.contains(each.getName());
+        each = each.getSuperclass()) {
       if (each.getSuperclass() == null) {
         return type.getName();
       }
-      if (!trusted.contains(each.getName()) && OVERRIDES.get(each)) {
+      if (!trusted.contains(each.getName()) && HAS_OVERRIDES.get(each)) {
         return each.getName();
       }
     }
@@ -189,7 +194,7 @@ public final class Interception {
    * the given consequence.
    */
   public boolean isPlain(Object object, String consequence) {
-    String obstacle = obstacle(object);
+    String obstacle = interceptingClassName(object);
     if (obstacle != null
         && object instanceof Advised proxy
         && !reported.contains(obstacle + consequence)

@@ -63,7 +63,7 @@ final class PaddockConnections {
     throw new IllegalStateException(
         found == null
             ? "Paddock found no RedisConnectionFactory, or several: set "
-                + ClientTimeout.PROPERTIES
+                + ClientTimeout.PROPERTY_PREFIX
                 + ".*, mark one as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
             : "Paddock cannot derive its own connections from a "
                 + found.getClass().getName()

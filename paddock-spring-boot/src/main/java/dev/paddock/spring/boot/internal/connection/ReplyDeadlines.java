@@ -38,7 +38,8 @@ final class ReplyDeadlines {
   }
 
   /** Cancels a command if it becomes overdue, and fails it with {@link QueryTimeoutException}. */
-  <T extends @Nullable Object> CompletableFuture<T> of(CompletableFuture<T> reply, boolean sweep) {
+  <T extends @Nullable Object> CompletableFuture<T> withDeadline(
+      CompletableFuture<T> reply, boolean sweep) {
     CompletableFuture<T> result = new CompletableFuture<>();
     unanswered.put(reply, System.nanoTime() + timeoutNanos + (sweep ? SWEEP_NANOS : 0));
     var unused =

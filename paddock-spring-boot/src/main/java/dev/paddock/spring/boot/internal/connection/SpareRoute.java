@@ -20,19 +20,19 @@ public final class SpareRoute implements AutoCloseable {
 
   private SpareRoute(SpareConnection connection) {
     this.connection = connection;
-    this.route = FactoryRoute.following(connection, false);
+    this.route = FactoryRoute.followingAddressChanges(connection, false);
   }
 
   /** Returns a route that connects lazily, or null if the factory does not support one. */
   public static @Nullable SpareRoute of(RedisConnectionFactory factory) {
-    return exists(factory)
+    return isSupported(factory)
         ? new SpareRoute(new SpareConnection(SpringInternals.unproxied(factory)))
         : null;
   }
 
-  public static boolean exists(RedisConnectionFactory factory) {
+  public static boolean isSupported(RedisConnectionFactory factory) {
     return FactoryStores.isLettuce(factory)
-        && Interception.obstacle(factory.getClass(), Set.of()) == null
+        && Interception.interceptingClassName(factory.getClass(), Set.of()) == null
         && SpareConnection.reachesPrimary(SpringInternals.unproxied(factory));
   }
 

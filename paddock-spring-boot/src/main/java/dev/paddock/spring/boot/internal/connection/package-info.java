@@ -13,8 +13,8 @@
  *       is lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store
  *       on a factory's connections. {@code PrimaryScript} supports older versions of Lettuce.
- *   <li>{@code Repointing} stops Paddock's own manager from caching when its factory's server
- *       changes, and {@code FollowingStore} sends its writes to the new server.
+ *   <li>{@code AddressChangeDetector} stops Paddock's own manager from caching when its factory's
+ *       server changes, and {@code AddressFollowingStore} sends its writes to the new server.
  * </ul>
  */
 @NullMarked

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * for the cache itself, so that defaults never affect an application's entries.
  */
 public final class AdoptedOptions {
-  public static final Set<String> NAMES =
+  public static final Set<String> INHERITED_PROPERTIES =
       Set.of(
           "max-wait",
           "otherwise",
@@ -44,18 +44,18 @@ public final class AdoptedOptions {
           "max-queued-invalidations",
           "return-when-queued");
 
-  public static final Set<String> OWN_NAMES =
+  public static final Set<String> PER_CACHE_PROPERTIES =
       Set.of("time-to-live", "jitter", "early-refresh", "early-refresh-at");
 
-  /** Those of {@link #NAMES} that a coordinated cache ignores. */
-  public static final Set<String> NOT_COORDINATED =
+  /** Those of {@link #INHERITED_PROPERTIES} that a coordinated cache ignores. */
+  public static final Set<String> IGNORED_WHEN_COORDINATED =
       Set.of("max-queued-invalidations", "return-when-queued");
 
   private static final Map<String, Object> NO_REFRESH =
       Map.of("early-refresh", 0.0, "early-refresh-at", 1.0);
 
   /** The fixed settings of a coordinated cache, whatever its properties say. */
-  private static final Map<String, Object> COORDINATED =
+  private static final Map<String, Object> COORDINATED_OVERRIDES =
       Map.of("jitter", 0.0, "max-queued-invalidations", 0, "return-when-queued", false);
 
   private static final Duration MAX_LOAD_TIME = Duration.ofSeconds(30);
@@ -130,17 +130,20 @@ public final class AdoptedOptions {
    * @param coordinated whether Paddock neither reads nor writes the cache's values
    * @param mayRefresh false if something keeps the cache from refreshing early
    */
-  public Map<String, Object> inForce(
+  public Map<String, Object> effectiveSettings(
       CacheConfiguration<?, ?> engine, boolean coordinated, boolean mayRefresh) {
     Map<String, Object> settings = CacheOptions.effectiveSettings(engine);
-    settings.keySet().removeIf(each -> !NAMES.contains(each) && !OWN_NAMES.contains(each));
+    settings
+        .keySet()
+        .removeIf(
+            each -> !INHERITED_PROPERTIES.contains(each) && !PER_CACHE_PROPERTIES.contains(each));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
     if (!hasMaxWait) {
       // Without max-wait, a caller whose wait times out runs its method.
       settings.replace("otherwise", "fail", "run-method");
     }
     if (coordinated) {
-      settings.putAll(COORDINATED);
+      settings.putAll(COORDINATED_OVERRIDES);
       // A coordinated cache cannot detect other clients' deletes, so "auto" acts as "never". With
       // "always", its transactions still run their own loads.
       settings.replace("confirm-loads", "auto", "never");
@@ -155,22 +158,22 @@ public final class AdoptedOptions {
   }
 
   private <T> @Nullable T perCacheSetting(Function<CacheSettings, @Nullable T> setting) {
-    return CacheOptions.own(name, properties, setting).orElse(null);
+    return CacheOptions.getPerCache(name, properties, setting).orElse(null);
   }
 
   void apply(CacheBuilder<Object, Object> builder) {
-    Set<String> common = new HashSet<>(NAMES);
+    Set<String> common = new HashSet<>(INHERITED_PROPERTIES);
     LeaseBounds lease = LeaseBounds.of(name, properties);
     if (!lease.conflicts().isEmpty()) {
       common.removeAll(LeaseBounds.NAMES);
       lease.apply(builder);
     }
     CacheOptions.apply(name, properties, builder, common);
-    Set<String> own = new HashSet<>(OWN_NAMES);
+    Set<String> own = new HashSet<>(PER_CACHE_PROPERTIES);
     if (hasEarlyRefresh() && hasRefreshPoint()) {
       own.remove("early-refresh");
     }
-    CacheOptions.applyOwn(name, properties, builder, own);
+    CacheOptions.applyPerCache(name, properties, builder, own);
     if (perCacheSetting(CacheSettings::getJitter) == null) {
       builder.jitter(0);
     }

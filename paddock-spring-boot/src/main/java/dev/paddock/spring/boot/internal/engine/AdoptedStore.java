@@ -40,11 +40,12 @@ public final class AdoptedStore {
 
   /**
    * Limits the number of engines, because cache names often contain a tenant. Further caches share
-   * the engine and meters of the name that their annotation declares, or else of {@link #OTHER}.
+   * the engine and meters of the name that their annotation declares, or else of {@link
+   * #OVERFLOW_CACHE_NAME}.
    */
   private static final int MAX_NAMES = 256;
 
-  private static final String OTHER = "(other)";
+  private static final String OVERFLOW_CACHE_NAME = "(other)";
   private static final Duration STARTUP_WAIT = Duration.ofSeconds(1);
   private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
@@ -117,7 +118,7 @@ public final class AdoptedStore {
 
   /** Returns whether all keys are on one server, and reads never go to a replica. */
   public boolean readsOnePrimary() {
-    return route.server().joinsSlots() && !ReplicaReads.arePossible(factory());
+    return route.server().isCrossSlotAtomic() && !ReplicaReads.arePossible(factory());
   }
 
   public Paddock paddock() {
@@ -174,7 +175,7 @@ public final class AdoptedStore {
 
   /** Works like {@link #cache}, but ignores {@code adopt}, since a cache-aside is always opt-in. */
   public @Nullable AdoptedCache aside(String name) {
-    return route.isRepointed() ? null : withName(name, find(name, asides, CacheUsage.ASIDE));
+    return route.hasAddressChanged() ? null : withName(name, find(name, asides, CacheUsage.ASIDE));
   }
 
   private static @Nullable AdoptedCache withName(String name, @Nullable AdoptedCache cache) {
@@ -199,7 +200,9 @@ public final class AdoptedStore {
       return opened.computeIfAbsent(name, open).orElse(null);
     }
     String declared = protection.renames().reportedName(name);
-    return opened.computeIfAbsent(declared.equals(name) ? OTHER : declared, open).orElse(null);
+    return opened
+        .computeIfAbsent(declared.equals(name) ? OVERFLOW_CACHE_NAME : declared, open)
+        .orElse(null);
   }
 
   private Optional<AdoptedCache> open(String name, CacheUsage usage) {
@@ -215,7 +218,7 @@ public final class AdoptedStore {
     Supplier<String> reported = () -> protection.renames().reportedName(name);
     Wording wording =
         new AdoptedWording(
-            name.equals(OTHER) ? () -> "" : reported,
+            name.equals(OVERFLOW_CACHE_NAME) ? () -> "" : reported,
             properties,
             usagesByName(name),
             timeoutAdvice);
@@ -254,7 +257,7 @@ public final class AdoptedStore {
   }
 
   /** Closes this store in the background. */
-  public void retire() {
+  public void closeInBackground() {
     if (!closed) {
       closed = true;
       var unused = paddock.closeAsync().whenComplete((done, failure) -> route.close());

@@ -29,7 +29,7 @@ final class AdoptedWording extends PropertyWording {
     }
 
     @Override
-    public String outage() {
+    public String outageDescription() {
       return "Until then, instances do not share loads, and the application's own Redis commands"
           + " fail as they do without Paddock."
           + timeoutAdvice;
@@ -53,9 +53,10 @@ final class AdoptedWording extends PropertyWording {
   @Override
   protected boolean supports(String property) {
     return isCoordinatedOnly()
-        ? AdoptedOptions.NAMES.contains(property)
-            && !AdoptedOptions.NOT_COORDINATED.contains(property)
-        : AdoptedOptions.NAMES.contains(property) || AdoptedOptions.OWN_NAMES.contains(property);
+        ? AdoptedOptions.INHERITED_PROPERTIES.contains(property)
+            && !AdoptedOptions.IGNORED_WHEN_COORDINATED.contains(property)
+        : AdoptedOptions.INHERITED_PROPERTIES.contains(property)
+            || AdoptedOptions.PER_CACHE_PROPERTIES.contains(property);
   }
 
   private boolean isCoordinatedOnly() {
@@ -79,7 +80,7 @@ final class AdoptedWording extends PropertyWording {
   }
 
   @Override
-  public String outage() {
+  public String outageDescription() {
     return Arrays.stream(CacheUsage.values())
             .filter(usages::contains)
             .map(this::outage)
@@ -97,7 +98,7 @@ final class AdoptedWording extends PropertyWording {
               + " calls fail if its own reads do.";
       case ASIDE ->
           "After a failed read, a cache-aside runs its loader and does not store the result."
-              + failedWrites(" Its puts and deletes throw.");
+              + ifFailedWritesThrow(" Its puts and deletes throw.");
     };
   }
 }

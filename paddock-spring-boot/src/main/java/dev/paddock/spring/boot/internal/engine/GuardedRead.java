@@ -83,7 +83,8 @@ public final class GuardedRead {
 
   private @Nullable RuntimeException rejection() {
     Throwable timeout = circuit == null ? null : circuit.openedBy();
-    if (timeout == null || !(callerSurvivesFailure || requireNonNull(circuit).callersSurvive())) {
+    if (timeout == null
+        || !(callerSurvivesFailure || requireNonNull(circuit).callersIgnoreReadErrors())) {
       return null;
     }
     coordinator.suspectOutage();

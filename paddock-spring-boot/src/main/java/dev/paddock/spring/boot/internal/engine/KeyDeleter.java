@@ -52,7 +52,9 @@ public class KeyDeleter extends RedisDeleter {
 
   /** Returns whether a command may go to another shard than the application's own write. */
   protected final boolean isOffShard(byte[] key) {
-    return (isDirect() && !replays) ? route.server().isOffShard(key) : !route.server().joinsSlots();
+    return (isDirect() && !replays)
+        ? route.server().mayBeOnOtherShard(key)
+        : !route.server().isCrossSlotAtomic();
   }
 
   @Override

@@ -61,7 +61,7 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
         }
       }
       // A value that is out of range is an error, which the builder reports.
-      if (fit(values) || !weakestFirst.stream().allMatch(LeaseBounds::isInRange)) {
+      if (areConsistent(values) || !weakestFirst.stream().allMatch(LeaseBounds::isInRange)) {
         return new LeaseBounds(values, losers.stream().map(each -> explain(each, values)).toList());
       }
     }
@@ -71,7 +71,7 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
     return isBetween(setting.value, Duration.ofMillis(1), Duration.ofDays(1));
   }
 
-  private static boolean fit(Map<String, Duration> values) {
+  private static boolean areConsistent(Map<String, Duration> values) {
     Duration cap = values.getOrDefault(CAP, DEFAULT_CAP);
     Duration time = values.get(TIME);
     return time == null

@@ -44,18 +44,18 @@ public final class ProtectionSwitch
   private static final int MAX_NAMES = 1_024;
 
   /** Compared by name, because Spring Cloud may be missing. */
-  private static final String REFRESH =
+  private static final String REFRESH_EVENT_CLASS =
       "org.springframework.cloud.context.environment.EnvironmentChangeEvent";
 
   /** The {@code protection} properties. A copy, because a refresh rebinds the properties bean. */
   private record ConfiguredModes(
-      ProtectionMode all,
+      ProtectionMode defaultMode,
       Map<String, ProtectionMode> byName,
       Map<String, ProtectionMode> byVariable) {
     static ConfiguredModes of(PaddockProperties properties) {
       Map<String, ProtectionMode> byName = new HashMap<>();
       for (String name : properties.getCaches().keySet()) {
-        CacheOptions.own(name, properties, CacheSettings::getProtection)
+        CacheOptions.getPerCache(name, properties, CacheSettings::getProtection)
             .ifPresent(mode -> byName.put(name, mode));
       }
       Map<String, ProtectionMode> byVariable = new HashMap<>();
@@ -68,21 +68,27 @@ public final class ProtectionSwitch
           byVariable);
     }
 
-    @Nullable ProtectionMode own(String cache) {
+    @Nullable ProtectionMode explicitMode(String cache) {
       return byName.getOrDefault(cache, byVariable.get(NamedSettings.normalize(cache)));
     }
 
     ProtectionMode get(List<String> names) {
-      return names.stream().map(this::own).filter(Objects::nonNull).findFirst().orElse(all);
+      return names.stream()
+          .map(this::explicitMode)
+          .filter(Objects::nonNull)
+          .findFirst()
+          .orElse(defaultMode);
     }
   }
 
   /** A mode that was set at runtime, and the configured modes at that moment. */
-  private record Switch(ProtectionMode mode, ConfiguredModes then, long sequence) {
+  private record Switch(ProtectionMode mode, ConfiguredModes configuredAtSwitch, long sequence) {
     /** Returns the mode. A property refresh may reduce protection, but cannot undo the switch. */
     ProtectionMode get(List<String> names, ConfiguredModes now) {
       ProtectionMode configured = now.get(names);
-      return configured != then.get(names) && configured.compareTo(mode) > 0 ? configured : mode;
+      return configured != configuredAtSwitch.get(names) && configured.compareTo(mode) > 0
+          ? configured
+          : mode;
     }
   }
 
@@ -94,7 +100,7 @@ public final class ProtectionSwitch
   private final Map<AdoptedStore, Map<String, Coordinator>> engines = new HashMap<>();
   private ConfiguredModes configured;
   private @Nullable Switch allSwitched;
-  private long switches;
+  private long switchCount;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
@@ -169,7 +175,7 @@ public final class ProtectionSwitch
             throw new IllegalStateException(
                 MAX_NAMES + " caches have been switched by name. Switch all caches instead.");
           }
-          switched.put(cache, new Switch(mode, configured, ++switches));
+          switched.put(cache, new Switch(mode, configured, ++switchCount));
           report("cache \"" + cache + "\"", mode);
         });
   }
@@ -180,7 +186,7 @@ public final class ProtectionSwitch
     change(
         () -> {
           switched.clear();
-          allSwitched = new Switch(mode, configured, ++switches);
+          allSwitched = new Switch(mode, configured, ++switchCount);
           report("all caches", mode);
         });
   }
@@ -197,7 +203,7 @@ public final class ProtectionSwitch
 
   @Override
   public void onApplicationEvent(ApplicationEvent event) {
-    if (event.getClass().getName().equals(REFRESH)) {
+    if (event.getClass().getName().equals(REFRESH_EVENT_CLASS)) {
       change(this::refresh);
     }
   }
@@ -212,8 +218,8 @@ public final class ProtectionSwitch
       }
       log.warn(name + " keeps its previous value. It must be on, observe or off.");
       return name.getElement(1, Form.UNIFORM).equals("defaults")
-          ? before.all
-          : before.own(name.getElement(2, Form.ORIGINAL));
+          ? before.defaultMode
+          : before.explicitMode(name.getElement(2, Form.ORIGINAL));
     }
   }
 

@@ -32,9 +32,9 @@ final class CacheBehavior {
   private static final long FAILING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
-  private final long process = UUID.randomUUID().getLeastSignificantBits();
+  private final long processId = UUID.randomUUID().getLeastSignificantBits();
   private final AtomicLong loads = new AtomicLong();
-  private final AtomicReference<byte[]> lastMissing = new AtomicReference<>(new byte[0]);
+  private final AtomicReference<byte[]> lastSignalWithoutValue = new AtomicReference<>(new byte[0]);
   private final AtomicInteger missingInARow = new AtomicInteger();
   private final AtomicBoolean warnedOfLocal = new AtomicBoolean();
   private final AtomicBoolean warnedOfKey = new AtomicBoolean();
@@ -54,7 +54,7 @@ final class CacheBehavior {
   /** Returns the signal of a finished load: a process ID, a load number and the current time. */
   byte[] newSignal() {
     return ByteBuffer.allocate(SIGNAL_BYTES)
-        .putLong(process)
+        .putLong(processId)
         .putLong(loads.incrementAndGet())
         .putLong(System.currentTimeMillis())
         .array();
@@ -66,12 +66,12 @@ final class CacheBehavior {
 
   /** Notes whether a waiter found a load's value. Returns whether another process ran that load. */
   boolean onSignal(byte[] signal, boolean found) {
-    if (signal.length >= SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == process) {
+    if (signal.length >= SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == processId) {
       return false;
     }
     if (found) {
       missingInARow.set(0);
-    } else if (!Arrays.equals(lastMissing.getAndSet(signal), signal)
+    } else if (!Arrays.equals(lastSignalWithoutValue.getAndSet(signal), signal)
         && missingInARow.incrementAndGet() >= MISSES_TO_ASSUME_LOCAL) {
       localUntilNanos = System.nanoTime() + ASSUME_LOCAL_NANOS;
       if (!warnedOfLocal.getAndSet(true)) {

@@ -37,7 +37,7 @@ public final class ForeignCache implements CommitRevocations.Target {
    * Characters that could be special in a glob pattern or hash tag. If two names collide after
    * their replacement, that only costs a wait.
    */
-  private static final Pattern SPECIAL = Pattern.compile("[^\\w.:-]");
+  private static final Pattern SPECIAL_CHARACTERS = Pattern.compile("[^\\w.:-]");
 
   private static final byte[] NO_KEY = {'?'};
 
@@ -68,7 +68,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     Bypass bypass = bypass();
     Observation observation = bypass == null ? null : bypass.observation();
     if (observation != null) {
-      observation.check(
+      observation.sampleAvoidableLoad(
           () -> ForeignCaches.<@Nullable Object>withoutInterception(() -> cache.get(key)));
     }
   }
@@ -95,7 +95,8 @@ public final class ForeignCache implements CommitRevocations.Target {
    * read, or while Redis is unreachable unless the cache's load limit needs that read.
    */
   public boolean isFailing() {
-    return behavior().isFailing() || (!shared.revoker().isReachable() && limited() == null);
+    return behavior().isFailing()
+        || (!shared.revoker().isReachable() && loadLimitOnlyEntry() == null);
   }
 
   public boolean skipsProtection() {
@@ -108,7 +109,7 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /** Returns whether a hit of {@code get(key, Callable)} is known to have no side effects. */
-  public boolean hasPlainHits() {
+  public boolean hasSideEffectFreeHits() {
     return ForeignCaches.isRedisson(cache.getClass());
   }
 
@@ -143,18 +144,18 @@ public final class ForeignCache implements CommitRevocations.Target {
    */
   public @Nullable ProtectedEntry entry(Object key, boolean sync) {
     byte[] engineKey = shared.revoker().isReachable() ? engineKey(key) : null;
-    return engineKey == null ? limited() : new ForeignEntry(this, key, engineKey, sync);
+    return engineKey == null ? loadLimitOnlyEntry() : new ForeignEntry(this, key, engineKey, sync);
   }
 
   /** Returns an entry that only applies the load limit, or null if there is none. */
-  public @Nullable ProtectedEntry limited() {
+  public @Nullable ProtectedEntry loadLimitOnlyEntry() {
     return adopted.engine().configuration().loadLimit() == null
         ? null
         : new UnsharedEntry(adopted.engine(), true);
   }
 
   /** Removes a value without revoking the lease of the load that replaces it. */
-  void undo(Object key) {
+  void evictKeepingLease(Object key) {
     try {
       ForeignCaches.withoutInterception(
           () -> {
@@ -179,13 +180,13 @@ public final class ForeignCache implements CommitRevocations.Target {
    * Revokes the leases of a key, or of all keys if it is null, and then runs the application's
    * write. In that order, an earlier load either finds its lease revoked or has its value replaced.
    */
-  public <T extends @Nullable Object> T change(@Nullable Object key, Supplier<T> write) {
+  public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
     Bypass bypass = bypass();
     KeyRange range = bypass == null || bypass.revokes() ? range(key) : null;
     if (range != null && bypass != null) {
-      CommitRevocations.inBackground(this, List.of(range));
+      CommitRevocations.revokeInBackground(this, List.of(range));
     } else if (range != null) {
-      Writes.Pending fence = fence(List.of(range));
+      Writes.Pending fence = revokeLeases(List.of(range));
       Workers.awaitQuietly(
           fence
               .settled()
@@ -210,8 +211,10 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   @Override
-  public Writes.Pending fence(Collection<KeyRange> ranges) {
-    return adopted.writes().fence(ranges, shared.revoker(), ExpectedPut.ownGrants(store(), ranges));
+  public Writes.Pending revokeLeases(Collection<KeyRange> ranges) {
+    return adopted
+        .writes()
+        .revokeLeases(ranges, shared.revoker(), ExpectedPut.ownGrants(store(), ranges));
   }
 
   @Override
@@ -222,7 +225,7 @@ public final class ForeignCache implements CommitRevocations.Target {
   private String prefix() {
     return Placement.SIGNALLED.prefix
         + "cache:"
-        + SPECIAL.matcher(adopted.name()).replaceAll("_")
+        + SPECIAL_CHARACTERS.matcher(adopted.name()).replaceAll("_")
         + "::";
   }
 

@@ -41,7 +41,7 @@ public final class ForeignCaches {
   private static final String SPRING = "org.springframework.cache.";
 
   /** The classes that keep values in this process, or keep none themselves. */
-  private static final Set<String> LOCAL =
+  private static final Set<String> LOCAL_CLASSES =
       Set.of(
           SPRING + "caffeine.CaffeineCache",
           SPRING + "caffeine.CaffeineCacheManager",
@@ -91,7 +91,7 @@ public final class ForeignCaches {
   }
 
   /** Returns a property that asks for coordination, or null if none does. */
-  public static @Nullable String requestedBy(PaddockProperties properties) {
+  public static @Nullable String enablingProperty(PaddockProperties properties) {
     return CacheOptions.names(properties).stream()
         .filter(name -> isRequested(name, properties))
         .map(
@@ -103,7 +103,7 @@ public final class ForeignCaches {
 
   /** Opens the engine at startup, so that the first call does not have to. */
   public void start(BeanFactory beans) {
-    String property = requestedBy(properties);
+    String property = enablingProperty(properties);
     if (property == null) {
       return;
     }
@@ -115,7 +115,7 @@ public final class ForeignCaches {
           new IllegalStateException(
               "loads are coordinated in Redis, which needs exactly one RedisConnectionFactory"
                   + " bean, or a primary one. Add spring-boot-starter-data-redis and set "
-                  + ClientTimeout.PROPERTIES
+                  + ClientTimeout.PROPERTY_PREFIX
                   + ".*, or with Redisson define a RedissonConnectionFactory"));
     }
     factory = found;
@@ -175,7 +175,7 @@ public final class ForeignCaches {
   private Kind kind(Cache cache) {
     Kind kind = kinds.get(cache);
     if (kind == null) {
-      adoption.inspect(cache);
+      adoption.adoptIfNew(cache);
       CacheGraph graph = new CacheGraph(cache);
       if (isLocal(graph)
           || graph.all(NativeCaching.class).findAny().isPresent()
@@ -213,7 +213,7 @@ public final class ForeignCaches {
     // A ConcurrentMapCache may be given a distributed map.
     return node.getClass() == ConcurrentMapCache.class
         ? ((Cache) node).getNativeCache() instanceof ConcurrentHashMap
-        : AopUtils.isAopProxy(node) || LOCAL.contains(node.getClass().getName());
+        : AopUtils.isAopProxy(node) || LOCAL_CLASSES.contains(node.getClass().getName());
   }
 
   /** Returns the names of the caches that calls have used. */

@@ -56,7 +56,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
         foreign.adopted().engine(),
         idOf(foreign.store(), engineKey),
         foreign.adopted().options().hasMaxWait(),
-        foreign.behavior().seemsLocal() ? Reach.PROCESS : Reach.FLEET);
+        foreign.behavior().seemsLocal() ? SharingScope.PROCESS : SharingScope.FLEET);
     this.foreign = foreign;
     this.key = key;
     this.engineKey = engineKey;
@@ -75,13 +75,13 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public boolean mayBeStored(Claim claim, Grant grant) {
-    if (reach == Reach.FLEET && grant.isDegraded()) {
+    if (reach == SharingScope.FLEET && grant.isDegraded()) {
       foreign.suspectOutage();
       return false;
     }
     // No second read is needed if the lease was granted right after the miss, because the signal of
     // any load in between would still exist.
-    return reach != Reach.FLEET
+    return reach != SharingScope.FLEET
         || signalled
         || claim.waiting().isDone()
         || System.nanoTime() - missNanos >= SIGNAL_TTL.toNanos() / 2;
@@ -101,7 +101,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     Found<Object> found = readAgain();
     // Clocks that disagree cost at most one more wait or one more load.
     boolean outdated =
-        reach == Reach.FLEET && !signalled && CacheBehavior.millisOf(signal) <= missMillis;
+        reach == SharingScope.FLEET && !signalled && CacheBehavior.millisOf(signal) <= missMillis;
     signalled = true;
     if (found == null && foreign.behavior().mayStoreLate(outdated)) {
       found = awaitLatePut(outdated ? missMillis - CacheBehavior.millisOf(signal) : 0);
@@ -110,8 +110,8 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       return null;
     }
     boolean remote = foreign.behavior().onSignal(signal, found != null);
-    loadsUnshared = !remote || reach == Reach.PROCESS;
-    reach = loadsUnshared ? Reach.CALLER : Reach.PROCESS;
+    loadsUnshared = !remote || reach == SharingScope.PROCESS;
+    reach = loadsUnshared ? SharingScope.CALLER : SharingScope.PROCESS;
     return found;
   }
 
@@ -147,7 +147,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   public Runnable removal() {
     ForeignCache cache = foreign;
     Object evicted = key;
-    return () -> cache.undo(evicted);
+    return () -> cache.evictKeepingLease(evicted);
   }
 
   @Override
@@ -157,15 +157,15 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   }
 
   @Override
-  protected Store granted(OpenLoad load) {
-    return immediately(
+  protected Store storeUnderGrant(OpenLoad load) {
+    return synchronousStore(
         put -> {
           if (sync) {
-            load.confirm(true);
+            load.notifyAfterWrite(true);
           } else if (storesAtCommit()) {
-            ExpectedPut.capture(id(), load, (value, ttl) -> load.confirm(true), put);
+            ExpectedPut.capture(id(), load, (value, ttl) -> load.notifyAfterWrite(true), put);
           } else {
-            load.signal(
+            load.writeAndNotify(
                 () -> {
                   put.run();
                   return true;
@@ -189,7 +189,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
         new TransactionSynchronization() {
           @Override
           public void afterCommit() {
-            ExpectedPut.fills(id(), new byte[0], null);
+            ExpectedPut.tryStoreAsFill(id(), new byte[0], null);
           }
         });
   }

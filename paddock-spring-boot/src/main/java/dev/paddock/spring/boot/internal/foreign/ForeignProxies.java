@@ -50,7 +50,7 @@ public final class ForeignProxies {
   }
 
   /** Proxies a manager that may have foreign caches, so that their writes revoke leases. */
-  public CacheManager around(CacheManager manager) {
+  public CacheManager proxyIfNeeded(CacheManager manager) {
     boolean known =
         manager instanceof RedisCacheManager
             || new CacheGraph(manager).all(NativeCaching.class).findAny().isPresent()
@@ -92,7 +92,8 @@ public final class ForeignProxies {
     ForeignCache foreign = all == null ? null : all.find(cache);
     return foreign == null || foreign.isLocalLevel()
         ? call.proceed()
-        : foreign.<@Nullable Object>change(args.length == 0 ? null : args[0], () -> proceed(call));
+        : foreign.<@Nullable Object>revokeThenWrite(
+            args.length == 0 ? null : args[0], () -> proceed(call));
   }
 
   private static @Nullable Object proceed(MethodInvocation call) {

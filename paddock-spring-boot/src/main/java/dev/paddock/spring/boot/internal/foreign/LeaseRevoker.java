@@ -102,6 +102,6 @@ final class LeaseRevoker extends KeyDeleter {
   /** Lists keys only with SCAN. KEYS would block a Redis that the application may never scan. */
   @Override
   protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
-    return FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH, sweep, count -> {});
+    return FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});
   }
 }

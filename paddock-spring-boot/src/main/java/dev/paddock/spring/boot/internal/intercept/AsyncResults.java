@@ -37,17 +37,17 @@ import reactor.util.context.ContextView;
 @SuppressWarnings("FutureReturnValueIgnored")
 final class AsyncResults {
   /** How many nested calls may complete on one stack before the rest move to another thread. */
-  private static final int MAX_COMPLETIONS = 24;
+  private static final int MAX_COMPLETION_DEPTH = 24;
 
   /** How many results this thread is completing. */
-  private static final CallLocal<Integer> COMPLETIONS = new CallLocal<>();
+  private static final CallLocal<Integer> COMPLETION_DEPTH = new CallLocal<>();
 
   private final CacheOperationInvoker invoker;
   private final Method method;
   private final Function<ContextView, MethodLoad> loads;
 
   /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
-  private final boolean detached;
+  private final boolean outlivesTransaction;
 
   /** The method's publisher, shared by all subscribers because an invocation proceeds once. */
   private final Supplier<Object> source;
@@ -55,11 +55,11 @@ final class AsyncResults {
   AsyncResults(
       CacheOperationInvoker invoker,
       Method method,
-      boolean detached,
+      boolean outlivesTransaction,
       Function<ContextView, MethodLoad> loads) {
     this.invoker = invoker;
     this.method = method;
-    this.detached = detached;
+    this.outlivesTransaction = outlivesTransaction;
     this.loads = loads;
     SingletonSupplier<CompletableFuture<Object>> once =
         SingletonSupplier.of(() -> CompletableFuture.supplyAsync(this::invoke, Runnable::run));
@@ -103,7 +103,7 @@ final class AsyncResults {
                   load.retrieve(
                       innermost -> {
                         Context context =
-                            detached
+                            outlivesTransaction
                                 ? Caller.withoutTransaction(subscriber)
                                 : Context.of(subscriber);
                         CompletableFuture<@Nullable Object> running =
@@ -111,7 +111,7 @@ final class AsyncResults {
                                 .cast(Object.class)
                                 .contextWrite(context.putNonNull(OpenLoad.class, innermost))
                                 .toFuture();
-                        if (!detached) {
+                        if (!outlivesTransaction) {
                           load.cancelled().thenRun(() -> running.cancel(false));
                         }
                         return running;
@@ -124,7 +124,7 @@ final class AsyncResults {
    * buffers the elements, so that its caller can still get the cached value if it fails.
    */
   private Flux<Object> flux(Supplier<Flux<Object>> body, boolean refresh) {
-    if (detached || refresh) {
+    if (outlivesTransaction || refresh) {
       return mono(() -> body.get().collectList()).flatMapIterable(AsyncResults::elements);
     }
     return Flux.create(
@@ -161,9 +161,9 @@ final class AsyncResults {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     loading.whenComplete(
         (value, failure) -> {
-          int depth = requireNonNullElse(COMPLETIONS.get(), 0);
-          if (depth < MAX_COMPLETIONS) {
-            COMPLETIONS.run(depth + 1, () -> complete(result, value, failure));
+          int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
+          if (depth < MAX_COMPLETION_DEPTH) {
+            COMPLETION_DEPTH.run(depth + 1, () -> complete(result, value, failure));
           } else {
             load.executor().execute(() -> complete(result, value, failure));
           }
@@ -180,8 +180,8 @@ final class AsyncResults {
     } else {
       Throwable cause = Completions.unwrap(failure);
       result.completeExceptionally(
-          cause instanceof ThrowableWrapper || cause instanceof ClaimLoop.PassedOn
-              ? SharedLoad.original(cause)
+          cause instanceof ThrowableWrapper || cause instanceof ClaimLoop.SharedFailureException
+              ? SharedLoad.unwrapFailure(cause)
               : cause);
     }
   }

@@ -30,7 +30,7 @@ import org.springframework.util.ClassUtils;
 /** Decides whether a cache is protected, without creating it. */
 record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
   /** Classifies the cache that a manager or resolver will return for a name. */
-  Verdict cache(@Nullable Object source, String name) {
+  Verdict classifyByName(@Nullable Object source, String name) {
     CacheGraph graph = new CacheGraph(source);
     Verdict verdict = beforeFirstCall(source, graph, name);
     boolean onlyLocal =
@@ -75,12 +75,12 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
   }
 
   /** Classifies a cache that a call has used. */
-  Verdict resolved(Cache cache) {
+  Verdict classifyResolved(Cache cache) {
     return classify(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
   }
 
   /** Returns a method's verdict, which depends on its cache's verdict and its return type. */
-  Verdict call(Verdict cache, @Nullable Object source, Method method) {
+  Verdict classifyMethod(Verdict cache, @Nullable Object source, Method method) {
     ResultKind kind = ResultKind.of(method);
     if (cache.equals(Verdict.COORDINATED)) {
       return kind == ResultKind.BLOCKING ? cache : Verdict.NOT_BLOCKING;
@@ -149,7 +149,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
     }
     return Verdict.unprotected(
         Objects.toString(
-            adoption.refusal(graph.writerFields().get(0).writer()),
+            adoption.whyNotAdopted(graph.writerFields().get(0).writer()),
             "its cache writer was not adopted"),
         false);
   }

@@ -28,7 +28,7 @@ import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
 import dev.paddock.spring.boot.internal.writer.AdoptedEntry;
 import dev.paddock.spring.boot.internal.writer.CustomWriterEntry;
-import dev.paddock.spring.boot.internal.writer.DueHit;
+import dev.paddock.spring.boot.internal.writer.EarlyRefreshHit;
 import dev.paddock.spring.boot.internal.writer.WriterRead;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ import org.springframework.util.ObjectUtils;
 public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private record Read(Operation operation, Cache cache, Object key, WriterRead observed) {}
 
-  private record Refresh(Read read, DueHit hit) {}
+  private record Refresh(Read read, EarlyRefreshHit hit) {}
 
   private final ProtectingCacheInterceptor interceptor;
   private final CacheOperationInvoker invoker;
@@ -76,7 +76,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private volatile @Nullable Refresh refresh;
   private volatile boolean takenOver;
   private volatile @Nullable Object observation;
-  private volatile @Nullable TooManyLoadsException refusal;
+  private volatile @Nullable TooManyLoadsException loadLimitRejection;
 
   CachedCall(
       ProtectingCacheInterceptor interceptor,
@@ -94,7 +94,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /** Runs an eviction, and records its keys to revoke their leases again after the method. */
-  void evictEarly(Runnable eviction) {
+  void evictBeforeInvocation(Runnable eviction) {
     CommitRevocations early = requireNonNullElseGet(earlyEvictions, CommitRevocations::new);
     early.collect(eviction);
     earlyEvictions = early;
@@ -216,7 +216,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     WriterRead atWriter = new WriterRead(cache, key);
     Read read = new Read(operation, cache, key, atWriter);
     reads.add(read);
-    T found = atWriter.<@Nullable T>during(lookup);
+    T found = atWriter.<@Nullable T>observe(lookup);
     if (async && atWriter.reachedWriter()) {
       captureContext();
     }
@@ -226,10 +226,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /** Runs a cache's own lookup and load of a {@code sync} method, while its protection is off. */
-  <T extends @Nullable Object> T bypassing(Cache cache, Object key, Supplier<T> getOrLoad) {
+  <T extends @Nullable Object> T getOrLoadUnprotected(
+      Cache cache, Object key, Supplier<T> getOrLoad) {
     WriterRead atWriter = new WriterRead(cache, key);
     reads.add(new Read(requireNonNull(current), cache, key, atWriter));
-    return atWriter.during(getOrLoad);
+    return atWriter.observe(getOrLoad);
   }
 
   /** Returns whether a lookup has reached a cache whose protection is off. */
@@ -253,11 +254,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
     Object value = hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit;
     WriterRead.Reply reply = read.observed.reply();
-    if (reply == null || !DueHit.isDue(reply, method, inTransaction)) {
+    if (reply == null || !EarlyRefreshHit.isDue(reply, method, inTransaction)) {
       return false;
     }
-    DueHit due =
-        new DueHit(reply, value, () -> CacheExpiry.of(reply.read(), read.cache, read.key, value));
+    EarlyRefreshHit due =
+        new EarlyRefreshHit(
+            reply, value, () -> CacheExpiry.of(reply.writerKey(), read.cache, read.key, value));
     refresh = new Refresh(read, due);
     return true;
   }
@@ -292,11 +294,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       entry = foreign.entry(key, false);
     } catch (RuntimeException e) {
       interceptor.getErrorHandler().handleCacheGetError(e, cache, key);
-      entry = bypass == null ? foreign.limited() : null;
+      entry = bypass == null ? foreign.loadLimitOnlyEntry() : null;
     }
     if (entry != null) {
       targets.add(new MethodLoad.Target(requireNonNull(current), cache, key, entry));
-      report(null);
+      reportMiss(null);
     }
     return null;
   }
@@ -323,19 +325,19 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
     if (hit != null) {
       // A cache may refresh a value, or extend its life, only when it is given the loader.
-      return foreign.hasPlainHits() ? (T) hit.get() : ownGet.get();
+      return foreign.hasSideEffectFreeHits() ? (T) hit.get() : ownGet.get();
     }
     ProtectedEntry entry = foreign.entry(key, true);
     if (entry == null) {
       return ownGet.get();
     }
-    report(null);
+    reportMiss(null);
     try {
       return (T)
           new SharedLoad(entry, caller(), parent, value -> true, value -> {})
               .get(load -> ownGet.get());
-    } catch (ClaimLoop.PassedOn passed) {
-      throw SharedLoad.passedOn(passed);
+    } catch (ClaimLoop.SharedFailureException passed) {
+      throw SharedLoad.unwrapSharedFailure(passed);
     }
   }
 
@@ -344,7 +346,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (ResultKind.of(method) != ResultKind.BLOCKING) {
       entry.prepareAsync();
       captureContext();
-    } else if (entry.loadsElsewhere()) {
+    } else if (entry.loadsOnOtherThread()) {
       captureContext();
     }
     hasNativeCache = true;
@@ -355,7 +357,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
    * Adds an adopted cache to the targets of the load. If a custom writer's lookup has failed, only
    * the load limit applies.
    */
-  private void addAdopted(Read read, @Nullable DueHit due) {
+  private void addAdopted(Read read, @Nullable EarlyRefreshHit due) {
     WriterRead.Reply miss = read.observed.reply();
     if (miss == null) {
       var limited = read.observed.limitedEngine();
@@ -368,7 +370,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
     miss.onLoad();
     if (!miss.isShareable()) {
-      ProtectedEntry uncached = new UnsharedEntry(miss.read().cache().engine(), false);
+      ProtectedEntry uncached = new UnsharedEntry(miss.writerKey().cache().engine(), false);
       targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
       return;
     }
@@ -379,9 +381,9 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                     () ->
                         read.observed
                             .replaying(bytes)
-                            .<Cache.@Nullable ValueWrapper>during(() -> read.cache.get(read.key)));
+                            .<Cache.@Nullable ValueWrapper>observe(() -> read.cache.get(read.key)));
     boolean defersPut = read.cache instanceof TransactionAwareCacheDecorator;
-    if (!miss.read().writer().isDirect()) {
+    if (!miss.writerKey().writer().isDirect()) {
       // Another thread would read a custom writer's values without the caller's context.
       if (ResultKind.of(method) == ResultKind.BLOCKING) {
         addClaimed(read, new CustomWriterEntry(miss, defersPut, decoder));
@@ -407,7 +409,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   private void addClaimed(Read read, ClaimedEntry entry) {
     if (entry.storesAtCommit() && DeferredWrites.contains(read.cache, read.key)) {
-      entry.followDeferredWrite();
+      entry.markChangedAtCommit();
     }
     targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, entry));
   }
@@ -416,7 +418,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   public @Nullable Object invoke() {
     reads.forEach(read -> observed.add(read.observed.observation()));
     if (takenOver) {
-      TooManyLoadsException refused = refusal;
+      TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {
         // The load limit rejected this call, and the error handler swallowed that. Throw again, or
         // the method would run without a permit.
@@ -426,7 +428,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
     addAdopted();
     if (!reads.isEmpty() && !hasNativeCache) {
-      report();
+      reportMiss();
     }
     if (targets.isEmpty()) {
       return run();
@@ -446,30 +448,30 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
             hasNativeCache,
             subscriber ->
                 load(
-                    asking.subscribing(subscriber),
+                    asking.forSubscriber(subscriber),
                     subscriber.getOrDefault(OpenLoad.class, parent)));
     return kind == ResultKind.FUTURE
         ? results.future()
         : kind == ResultKind.SUSPENDING ? results.suspending() : results.publisher(refresh != null);
   }
 
-  private void report() {
+  private void reportMiss() {
     Read first = reads.get(0);
     boolean failed =
         reads.stream()
             .anyMatch(read -> read.observed.reachedWriter() && read.observed.reply() == null);
     if (!failed) {
-      report(targets.isEmpty() ? first.cache : null);
+      reportMiss(targets.isEmpty() ? first.cache : null);
     }
   }
 
   /** Reports a miss to the protection summary. The cache is null if the miss was protected. */
-  void report(@Nullable Cache unprotected) {
+  void reportMiss(@Nullable Cache unprotected) {
     if (!isBypassed()) {
       interceptor
           .protection()
           .summary()
-          .observed(method, operations.get(0).getTarget(), unprotected);
+          .recordMiss(method, operations.get(0).getTarget(), unprotected);
     }
   }
 
@@ -481,7 +483,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     interceptor
         .protection()
         .summary()
-        .observedIfUnadopted(method, operations.get(0).getTarget(), cache);
+        .recordMissIfUnadopted(method, operations.get(0).getTarget(), cache);
   }
 
   boolean missedInRedis() {
@@ -544,7 +546,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                 (value, failure) -> {
                   if (failure != null
                       && Completions.unwrap(failure) instanceof TooManyLoadsException refused) {
-                    refusal = refused;
+                    loadLimitRejection = refused;
                   }
                 }));
   }

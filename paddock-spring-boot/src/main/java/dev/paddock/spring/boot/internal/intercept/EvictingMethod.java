@@ -29,7 +29,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     try {
       result = invoker.invoke();
     } catch (RuntimeException | Error e) {
-      evictions.run();
+      evictions.revokeAndWait();
       throw e;
     }
     Object followed =
@@ -39,7 +39,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     if (followed != null) {
       return followed;
     }
-    evictions.run();
+    evictions.revokeAndWait();
     return result;
   }
 
@@ -54,8 +54,8 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
   private Supplier<CompletableFuture<?>> revocation() {
     OpenLoad load = OpenLoad.current();
     return load == null
-        ? evictions::start
-        : () -> load.<CompletableFuture<?>, RuntimeException>run(evictions::start);
+        ? evictions::revokeAsync
+        : () -> load.<CompletableFuture<?>, RuntimeException>run(evictions::revokeAsync);
   }
 
   /**

@@ -28,10 +28,10 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   public ForeignManagerProcessor(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
     this.environment = environment;
-    this.proxies = new ForeignProxies(this::started, Beans.memoize(this::properties));
+    this.proxies = new ForeignProxies(this::cachesIfStarted, Beans.memoize(this::properties));
   }
 
-  private @Nullable ForeignCaches started() {
+  private @Nullable ForeignCaches cachesIfStarted() {
     if (caches == null && beans.containsSingleton(Protection.BEAN_NAME)) {
       caches = beans.getBean(Protection.BEAN_NAME, Protection.class).foreign();
     }
@@ -41,12 +41,14 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    return bean instanceof CacheManager manager && isRequested() ? proxies.around(manager) : bean;
+    return bean instanceof CacheManager manager && isRequested()
+        ? proxies.proxyIfNeeded(manager)
+        : bean;
   }
 
   /** Returns whether the properties ask for any cache to be coordinated. */
   private boolean isRequested() {
-    return ForeignCaches.requestedBy(properties()) != null;
+    return ForeignCaches.enablingProperty(properties()) != null;
   }
 
   /**

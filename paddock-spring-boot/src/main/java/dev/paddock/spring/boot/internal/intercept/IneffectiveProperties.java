@@ -46,7 +46,7 @@ import org.springframework.util.ObjectUtils;
 final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
-  private static final String CONFIRM = "confirm-loads";
+  private static final String CONFIRM_LOADS = "confirm-loads";
   private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
 
   /** The properties that matter only on a method's first cache, where its callers read and wait. */
@@ -57,9 +57,9 @@ final class IneffectiveProperties {
           "max-wait",
           "otherwise",
           "adaptive-waiting",
-          CONFIRM);
+          CONFIRM_LOADS);
 
-  private static final String BULKHEAD = "max-concurrent-loads";
+  private static final String MAX_CONCURRENT_LOADS = "max-concurrent-loads";
   private static final String NO_CACHE =
       " names no cache that is known at startup; it applies only if one is created later";
   private static final String USE_LOAD_LIMIT =
@@ -72,14 +72,15 @@ final class IneffectiveProperties {
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final boolean hasOwnManager;
-  private final List<String> asides = new ArrayList<>();
+  private final List<String> cacheAsideNames = new ArrayList<>();
   private final Set<String> findings = new LinkedHashSet<>();
 
   IneffectiveProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
     this.hasOwnManager = !Beans.existing(beans, CacheMethods.class).isEmpty();
-    Beans.existing(beans, TemplateAsides.class).forEach(each -> asides.addAll(each.names()));
+    Beans.existing(beans, TemplateAsides.class)
+        .forEach(each -> cacheAsideNames.addAll(each.names()));
   }
 
   void report(Set<String> annotated, Map<String, Verdict> verdicts, Map<String, String> readFirst) {
@@ -89,8 +90,9 @@ final class IneffectiveProperties {
     names.forEach(name -> findings.addAll(new AdoptedOptions(name, properties).conflicts()));
     Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotated);
     for (String name : known) {
-      List<Setting> own = own(name);
-      Verdict verdict = verdicts.getOrDefault(name, asides.contains(name) ? Verdict.ADOPTED : null);
+      List<Setting> own = perCacheSettings(name);
+      Verdict verdict =
+          verdicts.getOrDefault(name, cacheAsideNames.contains(name) ? Verdict.ADOPTED : null);
       check(own, verdict, false);
       checkRefresh(name, own, verdicts.get(name));
       checkOrder(own, readFirst.getOrDefault(name, name));
@@ -115,7 +117,7 @@ final class IneffectiveProperties {
     }
   }
 
-  private List<Setting> own(String cache) {
+  private List<Setting> perCacheSettings(String cache) {
     List<Setting> own = new ArrayList<>();
     for (Variable variable : NamedSettings.variables(cache, properties)) {
       own.addAll(settings(variable.settings(), name -> variable.name()));
@@ -153,29 +155,31 @@ final class IneffectiveProperties {
         name ->
             !SWITCHES.contains(name)
                 && !name.equals("protection")
-                && !AdoptedOptions.NAMES.contains(name);
+                && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
     if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
-      addFindings(settings, BULKHEAD::equals, USE_LOAD_LIMIT);
+      addFindings(settings, MAX_CONCURRENT_LOADS::equals, USE_LOAD_LIMIT);
       addFindings(
           settings,
           notAboutLoads.and(
-              name -> !name.equals(BULKHEAD) && !AdoptedOptions.OWN_NAMES.contains(name)),
+              name ->
+                  !name.equals(MAX_CONCURRENT_LOADS)
+                      && !AdoptedOptions.PER_CACHE_PROPERTIES.contains(name)),
           "it applies only to Paddock's own cache manager");
       if (defaults) {
         addFindings(
             settings,
-            AdoptedOptions.OWN_NAMES::contains,
+            AdoptedOptions.PER_CACHE_PROPERTIES::contains,
             "an adopted cache takes it only from paddock.caches.<name>");
       }
     } else if (Verdict.COORDINATED.equals(verdict)) {
       addFindings(
           settings,
-          notAboutLoads.or(AdoptedOptions.NOT_COORDINATED::contains),
+          notAboutLoads.or(AdoptedOptions.IGNORED_WHEN_COORDINATED::contains),
           "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
       addFindings(
           settings,
-          Set.of("adopt", "protection", CONFIRM)::contains,
+          Set.of("adopt", "protection", CONFIRM_LOADS)::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
       addFindings(settings, name -> !SWITCHES.contains(name), verdict.reason());
@@ -185,13 +189,13 @@ final class IneffectiveProperties {
   /** Warns that the process-wide limits apply only to the caches of the Paddock bean. */
   private void checkProcessLimits(Collection<Verdict> verdicts) {
     boolean others =
-        !asides.isEmpty()
+        !cacheAsideNames.isEmpty()
             || verdicts.stream()
                 .anyMatch(
                     each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
     String idle = " has no effect on adopted caches, coordinated caches and cache-aside: ";
     if (others && properties.getMaxConcurrentLoads() != null) {
-      findings.add("paddock." + BULKHEAD + idle + USE_LOAD_LIMIT);
+      findings.add("paddock." + MAX_CONCURRENT_LOADS + idle + USE_LOAD_LIMIT);
     }
     if (others && properties.getMaxQueuedLoads() != null) {
       findings.add("paddock.max-queued-loads" + idle + "set paddock.defaults.max-queued-loads");
@@ -199,7 +203,7 @@ final class IneffectiveProperties {
   }
 
   private void checkOrder(List<Setting> own, String first) {
-    List<Setting> ofFirst = own(first);
+    List<Setting> ofFirst = perCacheSettings(first);
     for (Setting setting : own) {
       if (FIRST_CACHE_PROPERTIES.contains(setting.property)
           && ofFirst.stream()
@@ -222,7 +226,7 @@ final class IneffectiveProperties {
       return;
     }
     String obstacle =
-        CacheExpiry.obstacle(Beans.existing(beans, CacheManager.class), name, options);
+        CacheExpiry.whyNoEarlyRefresh(Beans.existing(beans, CacheManager.class), name, options);
     if (obstacle != null) {
       addFindings(own, property -> property.startsWith("early-refresh"), obstacle);
     }
@@ -262,7 +266,7 @@ final class IneffectiveProperties {
 
   private Set<String> knownNames(Set<String> annotated) {
     Set<String> known = new TreeSet<>(annotated);
-    known.addAll(asides);
+    known.addAll(cacheAsideNames);
     Binder.get(beans.getBean("environment", Environment.class))
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))
         .ifBound(known::addAll);

@@ -47,10 +47,10 @@ final class MethodLoad {
   private final CallerContext context;
   private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
 
-  private volatile boolean ran;
+  private volatile boolean methodRan;
 
   /** The operations whose {@code condition} and {@code unless} allow the result to be stored. */
-  private volatile List<Operation> storing = List.of();
+  private volatile List<Operation> storingOperations = List.of();
 
   MethodLoad(
       ProtectingCacheInterceptor interceptor,
@@ -87,11 +87,11 @@ final class MethodLoad {
     List<CompletableFuture<?>> unawaited = new ArrayList<>();
     Executor executor = Runnable::run;
     for (SharedLoad load : loads) {
-      OpenLoad own = load.granted();
+      OpenLoad own = load.grantedLoad();
       // Keep loading for other waiters, unless the load uses the caller's reactive transaction,
       // which ends with the cancellation.
       if (own != null && !caller.claimant().holdsConnection()) {
-        unawaited.add(own.grant().unawaited());
+        unawaited.add(own.grant().whenNoWaiters());
         executor = Coordinator.of(own.engine()).executor();
       }
     }
@@ -101,10 +101,10 @@ final class MethodLoad {
 
   @Nullable Object get(Supplier<@Nullable Object> method) {
     Object value = get(0, parent, method);
-    if (wasRefused().join()) {
+    if (wasAnyFillRefused().join()) {
       forOtherCaches(value, interceptor::evict);
     }
-    if (!ran && fillLocalCaches(value)) {
+    if (!methodRan && fillLocalCaches(value)) {
       Target shared = targets.get(0);
       Cache.ValueWrapper current;
       try {
@@ -127,8 +127,8 @@ final class MethodLoad {
     try {
       return load(targets.get(index), outer)
           .get(load -> context.<@Nullable Object>call(() -> get(index + 1, load, method)));
-    } catch (ClaimLoop.PassedOn passed) {
-      throw SharedLoad.passedOn(passed);
+    } catch (ClaimLoop.SharedFailureException passed) {
+      throw SharedLoad.unwrapSharedFailure(passed);
     }
   }
 
@@ -145,7 +145,7 @@ final class MethodLoad {
   CompletableFuture<@Nullable Object> retrieve(
       SharedLoad.Method<CompletableFuture<@Nullable Object>> method) {
     return retrieve(0, parent, method)
-        .thenCompose(value -> ran ? undoIfRefused(value) : afterWaiting(value));
+        .thenCompose(value -> methodRan ? undoIfRefused(value) : afterWaiting(value));
   }
 
   private CompletableFuture<@Nullable Object> retrieve(
@@ -169,15 +169,15 @@ final class MethodLoad {
             target.entry,
             caller,
             outer,
-            value -> storing.contains(target.operation),
+            value -> storingOperations.contains(target.operation),
             value -> interceptor.put(target.cache, target.key, value));
     loads.add(load);
     return load;
   }
 
   private @Nullable Object onResult(@Nullable Object value) {
-    ran = true;
-    storing = operations.stream().filter(operation -> operation.stores(value)).toList();
+    methodRan = true;
+    storingOperations = operations.stream().filter(operation -> operation.stores(value)).toList();
     forOtherCaches(value, (cache, key) -> interceptor.put(cache, key, value));
     return value;
   }
@@ -208,13 +208,13 @@ final class MethodLoad {
    * elsewhere. Returns whether anything was put.
    */
   private boolean fillLocalCaches(@Nullable Object value) {
-    storing =
+    storingOperations =
         operations.stream()
             .filter(operation -> operation.isCacheable() && !localCaches(operation).isEmpty())
             .filter(operation -> operation.stores(value))
             .toList();
     forLocalCaches(value, (cache, key) -> interceptor.put(cache, key, value));
-    return !storing.isEmpty();
+    return !storingOperations.isEmpty();
   }
 
   /**
@@ -230,7 +230,7 @@ final class MethodLoad {
   }
 
   private void forLocalCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
-    for (Operation operation : storing) {
+    for (Operation operation : storingOperations) {
       localCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
     }
   }
@@ -242,7 +242,7 @@ final class MethodLoad {
   }
 
   private CompletableFuture<@Nullable Object> undoIfRefused(@Nullable Object value) {
-    return wasRefused()
+    return wasAnyFillRefused()
         .thenApply(
             refused -> {
               if (refused) {
@@ -256,11 +256,11 @@ final class MethodLoad {
    * Returns whether any fill was rejected. It waits for the outcome only if the method has
    * unprotected caches, which must then be evicted.
    */
-  private CompletableFuture<Boolean> wasRefused() {
+  private CompletableFuture<Boolean> wasAnyFillRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);
-    if (storing.stream().anyMatch(operation -> !otherCaches(operation).isEmpty())) {
+    if (storingOperations.stream().anyMatch(operation -> !otherCaches(operation).isEmpty())) {
       for (SharedLoad load : loads) {
-        OpenLoad own = load.granted();
+        OpenLoad own = load.grantedLoad();
         CompletableFuture<Grant.Fill> filled = own == null ? null : own.filled();
         if (own != null && filled != null) {
           any =
@@ -275,7 +275,7 @@ final class MethodLoad {
   }
 
   private void forOtherCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
-    for (Operation operation : storing) {
+    for (Operation operation : storingOperations) {
       otherCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
     }
   }

@@ -21,17 +21,17 @@ import reactor.core.publisher.Mono;
 
 /** Counts one run of a method as a load of each cache in observe mode that the call missed. */
 final class ObservedLoad {
-  private volatile List<Observation> missed = List.of();
-  private volatile boolean ran;
+  private volatile List<Observation> missedCaches = List.of();
+  private volatile boolean methodRan;
 
   void add(@Nullable Observation cache) {
-    if (cache != null && !missed.contains(cache)) {
-      missed = Stream.concat(missed.stream(), Stream.of(cache)).toList();
+    if (cache != null && !missedCaches.contains(cache)) {
+      missedCaches = Stream.concat(missedCaches.stream(), Stream.of(cache)).toList();
     }
   }
 
   boolean isEmpty() {
-    return missed.isEmpty();
+    return missedCaches.isEmpty();
   }
 
   /** Runs a lookup in a coordinated cache, and counts it if the cache is in observe mode. */
@@ -52,14 +52,14 @@ final class ObservedLoad {
       return value;
     } finally {
       if (counts != null) {
-        counts.onRead(returned && !ran);
+        counts.onRead(returned && !methodRan);
       }
     }
   }
 
   /** Runs the method, and counts it until its result is complete. */
   @Nullable Object run(CacheOperationInvoker method, ResultKind kind) {
-    ran = true;
+    methodRan = true;
     Runnable end = start();
     Object result;
     try {
@@ -81,7 +81,7 @@ final class ObservedLoad {
   /** Starts counting a load. The returned action ends it, and each subscriber may safely run it. */
   private Runnable start() {
     Queue<Runnable> ends =
-        new ConcurrentLinkedQueue<>(missed.stream().map(Observation::startLoad).toList());
+        new ConcurrentLinkedQueue<>(missedCaches.stream().map(Observation::startLoad).toList());
     return () -> Stream.generate(ends::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
   }
 

@@ -85,7 +85,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
   }
 
-  private static CachedCall call() {
+  private static CachedCall currentCall() {
     return (CachedCall) requireNonNull(Caller.Source.CURRENT.get());
   }
 
@@ -100,19 +100,20 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     // The interceptor sees its own writes, so it needs no proxies around foreign caches.
     Operation context =
         protection().foreign().isOn()
-            ? ForeignCaches.withoutInterception(() -> new Operation(metadata, args, target, call()))
-            : new Operation(metadata, args, target, call());
+            ? ForeignCaches.withoutInterception(
+                () -> new Operation(metadata, args, target, currentCall()))
+            : new Operation(metadata, args, target, currentCall());
     for (Cache cache : context.caches()) {
       protection().prepare(cache, operation, method, targetClass);
     }
-    protection().adoption().names().learn(operation.getCacheNames(), context.caches());
+    protection().adoption().names().recordRenames(operation.getCacheNames(), context.caches());
     context.call.add(context);
     return context;
   }
 
   @Override
   protected Cache.@Nullable ValueWrapper doGet(Cache cache, Object key) {
-    return call().lookUp(cache, key, false, () -> read(cache, key));
+    return currentCall().lookUp(cache, key, false, () -> read(cache, key));
   }
 
   /**
@@ -122,7 +123,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @Override
   @SuppressWarnings("unchecked") // The cache holds the method's results.
   protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> method) {
-    CachedCall call = call();
+    CachedCall call = currentCall();
     OpenLoad outer = OpenLoad.current();
     Callable<T> loader = withTracing(method);
     ForeignCache foreign = protection().foreign().find(cache);
@@ -137,7 +138,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return hit == null ? callUnchecked(method) : (T) hit.get();
     }
     WriterRead observed = new WriterRead(cache, key);
-    return observed.<@Nullable T>during(
+    return observed.<@Nullable T>observe(
         () ->
             getOrRefuse(
                 cache,
@@ -147,13 +148,13 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                   if (observed.isBypassed()) {
                     return loader.call();
                   }
-                  if (OpenLoad.current() == outer && observed.reject()) {
+                  if (OpenLoad.current() == outer && observed.rejectSyncReply()) {
                     return loadAfterError(cache, key, loader);
                   }
                   if (OpenLoad.current() != outer) {
-                    call.report(null);
+                    call.reportMiss(null);
                   } else if (observed.reply() != null) {
-                    call.report(cache);
+                    call.reportMiss(cache);
                   } else {
                     call.reportIfUnadopted(cache);
                   }
@@ -195,7 +196,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     } catch (Cache.ValueRetrievalException e) {
       throw refusal.isEmpty() ? e : new Cache.ValueRetrievalException(key, loader, refusal.get(0));
     } catch (RuntimeException e) {
-      if (observed.isCopy() && !ran.get()) {
+      if (observed.hasSharedValue() && !ran.get()) {
         return callUnchecked(loader);
       }
       throw e;
@@ -205,7 +206,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   /** Gives a {@code sync} method a tracing span if the cache runs it as a protected load. */
   private static <T> Callable<T> withTracing(Callable<T> method) {
     OpenLoad outer = OpenLoad.current();
-    CachedCall call = call();
+    CachedCall call = currentCall();
     return () -> {
       OpenLoad load = OpenLoad.current();
       return load == null || load == outer
@@ -220,7 +221,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
    */
   @SuppressWarnings("unchecked")
   <T> @Nullable T getThenLoad(Cache cache, Object key, Callable<T> loader) {
-    CachedCall call = call();
+    CachedCall call = currentCall();
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign != null) {
       Callable<T> method = withTracing(loader);
@@ -229,7 +230,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
           : call.getOrLoad(foreign, key, () -> cache.get(key, method));
     }
     if (AdoptedWriter.bypasses(Protection.nativeCache(cache), cache.getName())) {
-      return call.<@Nullable T>bypassing(cache, key, () -> cache.get(key, loader));
+      return call.<@Nullable T>getOrLoadUnprotected(cache, key, () -> cache.get(key, loader));
     }
     if (AdoptedWriter.isAdopted(Protection.nativeCache(cache))) {
       Cache.ValueWrapper hit = call.lookUp(cache, key, false, () -> cache.get(key));
@@ -243,7 +244,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     return cache.get(
         key,
         () -> {
-          call.report(cache);
+          call.reportMiss(cache);
           return loader.call();
         });
   }
@@ -294,7 +295,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     DeferredWrites.add(cache, key);
     Runnable update =
         () ->
-            change(
+            revokeAndWrite(
                 cache,
                 key,
                 () -> WriteIntent.UPDATE.run(cache, () -> super.doPut(cache, key, value)));
@@ -324,20 +325,20 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   /** Runs an eviction or clear. {@code immediate} means {@code beforeInvocation}. */
   private void remove(Cache cache, @Nullable Object key, boolean immediate, Runnable eviction) {
     if (immediate) {
-      call().evictEarly(() -> change(cache, key, eviction));
+      currentCall().evictBeforeInvocation(() -> revokeAndWrite(cache, key, eviction));
     } else {
       DeferredWrites.add(HookedCache.unwrap(cache), key);
-      change(cache, key, eviction);
+      revokeAndWrite(cache, key, eviction);
     }
   }
 
   /** Runs a write, first revoking the leases of a foreign cache. Other caches revoke their own. */
-  private void change(Cache cache, @Nullable Object key, Runnable write) {
+  private void revokeAndWrite(Cache cache, @Nullable Object key, Runnable write) {
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign == null) {
       write.run();
     } else {
-      foreign.change(
+      foreign.revokeThenWrite(
           key,
           () -> {
             write.run();
@@ -348,22 +349,23 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   @Override
   protected @Nullable CompletableFuture<?> doRetrieve(Cache cache, Object key) {
-    return call()
+    return currentCall()
         .lookUp(
             cache,
             key,
             true,
-            () -> Capabilities.LOOKUP_HOOKS ? super.doRetrieve(cache, key) : cache.retrieve(key));
+            () ->
+                Capabilities.HAS_LOOKUP_HOOKS ? super.doRetrieve(cache, key) : cache.retrieve(key));
   }
 
   @Override
   @SuppressWarnings("unchecked")
   protected <T> CompletableFuture<T> doRetrieve(
       Cache cache, Object key, Supplier<CompletableFuture<T>> loader) {
-    CachedCall call = call();
+    CachedCall call = currentCall();
     Function<Supplier<CompletableFuture<T>>, CompletableFuture<T>> own =
         method ->
-            Capabilities.LOOKUP_HOOKS
+            Capabilities.HAS_LOOKUP_HOOKS
                 ? super.doRetrieve(cache, key, method)
                 : cache.retrieve(key, method);
     if (!(Protection.nativeCache(cache) instanceof RedisCacheWriter writer
@@ -376,7 +378,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
           });
     }
     if (AdoptedWriter.bypasses(writer, cache.getName()) && !AdoptedWriter.hasOutbox(writer)) {
-      return call.bypassing(cache, key, () -> own.apply(loader));
+      return call.getOrLoadUnprotected(cache, key, () -> own.apply(loader));
     }
     CompletableFuture<?> lookup = doRetrieve(cache, key);
     if (lookup == null) {
@@ -466,7 +468,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       if (getOperation() instanceof CachePutOperation) {
         return hookedCaches(call);
       }
-      if (Capabilities.LOOKUP_HOOKS || !isCacheable()) {
+      if (Capabilities.HAS_LOOKUP_HOOKS || !isCacheable()) {
         return caches();
       }
       ResultKind kind = ResultKind.of(getMethod());

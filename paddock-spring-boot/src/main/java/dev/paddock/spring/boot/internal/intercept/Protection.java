@@ -86,7 +86,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
    * Tries to create the customizer beans now. Returns true if that worked, so that calls during
    * startup can open an engine without creating a bean.
    */
-  public boolean prepareEarlyCalls() {
+  public boolean prepareStartupCalls() {
     return Beans.tryCreateEagerly(customizers);
   }
 
@@ -177,7 +177,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     Object backend = nativeCache(cache);
     if (!(backend instanceof dev.paddock.Cache)) {
       if (!AdoptedWriter.isAdopted(backend)) {
-        adoption.inspect(cache);
+        adoption.adoptIfNew(cache);
       }
     } else if (!(operation instanceof CacheEvictOperation)
         && !operation.getCacheNames().contains(cache.getName())) {

@@ -73,7 +73,7 @@ public final class ProtectionSummary {
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final Map<String, Verdict> methods = new ConcurrentSkipListMap<>();
   private final Map<String, Set<String>> cachesOfMethods = new ConcurrentHashMap<>();
-  private final Map<MethodClassKey, Boolean> observed = new ConcurrentHashMap<>();
+  private final Map<MethodClassKey, Boolean> methodsWithMiss = new ConcurrentHashMap<>();
 
   ProtectionSummary(
       ConfigurableListableBeanFactory beans,
@@ -114,11 +114,11 @@ public final class ProtectionSummary {
     }
     new IneffectiveProperties(beans, properties).report(annotatedNames, caches, readFirst);
     if (!methods.isEmpty()) {
-      write();
+      logSummary();
     }
   }
 
-  private void write() {
+  private void logSummary() {
     List<String> watched = methods.keySet().stream().filter(this::isObserved).toList();
     int protects = protectedMethods().size();
     String ofAll = " of " + methods.size() + " cacheable methods";
@@ -138,7 +138,7 @@ public final class ProtectionSummary {
             (method, reason) ->
                 text.append(watched.contains(method) ? "\n  observed: " : "\n  not protected: ")
                     .append(method + ": " + reason));
-    if (!Capabilities.WRITER_LOADS) {
+    if (!Capabilities.WRITER_ACCEPTS_LOADER) {
       text.append("\n  not protected before Spring Boot 3.4: Cache.get(key, Callable)");
     }
     if (methods.values().stream().anyMatch(Verdict::warn)) {
@@ -223,19 +223,21 @@ public final class ProtectionSummary {
           Verdict verdict = classifyCaches(method, cacheable, aspect);
           Verdict obstacle =
               verdict.isProtected()
-                  ? obstacle(verdict, method, cacheable, operations, aspect)
+                  ? whyUnprotected(verdict, method, cacheable, operations, aspect)
                   : null;
           cachesOfMethods
               .computeIfAbsent(name(method, target), absent -> new ConcurrentSkipListSet<>())
               .addAll(operation.getCacheNames());
           methods.merge(
-              name(method, target), obstacle == null ? verdict : obstacle, Verdict::better);
+              name(method, target),
+              obstacle == null ? verdict : obstacle,
+              Verdict::ifUnprotectedUse);
         }
       }
     }
   }
 
-  private @Nullable Verdict obstacle(
+  private @Nullable Verdict whyUnprotected(
       Verdict cache,
       Method method,
       CacheableOperation operation,
@@ -256,7 +258,7 @@ public final class ProtectionSummary {
     }
     if (ResultKind.of(method) == ResultKind.UNSUPPORTED) {
       return Verdict.unprotected(
-          Capabilities.ASYNC_RESULTS
+          Capabilities.CACHES_ASYNC_RESULTS
               ? "its asynchronous return type is not supported; use CompletableFuture, Mono or Flux"
               : "Spring caches the results of futures and publishers only from Spring Boot 3.2",
           true);
@@ -264,7 +266,7 @@ public final class ProtectionSummary {
     boolean cacheLoads =
         cache.equals(Verdict.NATIVE)
             || (cache.equals(Verdict.ADOPTED)
-                && Capabilities.WRITER_LOADS
+                && Capabilities.WRITER_ACCEPTS_LOADER
                 && ResultKind.of(method) == ResultKind.BLOCKING);
     if (operation.isSync() && cacheLoads) {
       return null;
@@ -276,7 +278,7 @@ public final class ProtectionSummary {
         ? null
         : Verdict.unprotected(
             Objects.toString(
-                    Capabilities.INTERCEPTOR_OBSTACLE,
+                    Capabilities.INTERCEPTOR_UNSUPPORTED_REASON,
                     "it is intercepted by " + aspect.getClass().getName())
                 + (cacheLoads ? "; set sync = true" : ""),
             true);
@@ -298,18 +300,20 @@ public final class ProtectionSummary {
       if (source instanceof CacheManager manager) {
         foreign.onDeclared(cache, manager);
       }
-      Verdict verdict = classifier.cache(source, cache);
-      caches.merge(cache, verdict, Verdict::better);
+      Verdict verdict = classifier.classifyByName(source, cache);
+      caches.merge(cache, verdict, Verdict::ifUnprotectedUse);
       if (first == null) {
         readFirst.put(cache, cache);
         first = verdict.isProtected() ? cache : null;
       } else {
         readFirst.putIfAbsent(cache, first);
       }
-      verdict = classifier.call(verdict, source, method);
-      best = best == null ? verdict : best.better(verdict);
+      verdict = classifier.classifyMethod(verdict, source, method);
+      best = best == null ? verdict : best.ifUnprotectedUse(verdict);
     }
-    return best == null ? classifier.call(classifier.cache(source, ""), source, method) : best;
+    return best == null
+        ? classifier.classifyMethod(classifier.classifyByName(source, ""), source, method)
+        : best;
   }
 
   /**
@@ -317,11 +321,12 @@ public final class ProtectionSummary {
    *
    * @param unprotected the cache of an unprotected miss, or null if the miss was protected
    */
-  void observed(Method method, Object target, @Nullable Cache unprotected) {
-    if (observed.putIfAbsent(new MethodClassKey(method, target.getClass()), true) != null) {
+  void recordMiss(Method method, Object target, @Nullable Cache unprotected) {
+    if (methodsWithMiss.putIfAbsent(new MethodClassKey(method, target.getClass()), true) != null) {
       return;
     }
-    Verdict verdict = unprotected == null ? Verdict.ADOPTED : classifier.resolved(unprotected);
+    Verdict verdict =
+        unprotected == null ? Verdict.ADOPTED : classifier.classifyResolved(unprotected);
     if (unprotected != null && verdict.isProtected()) {
       verdict = Verdict.UNSUPPORTED_CALL;
     }
@@ -333,13 +338,13 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Like {@link #observed}, but skips a protected cache, whose unprotected miss may be due to an
-   * outage.
+   * Like {@link #methodsWithMiss}, but skips a protected cache, whose unprotected miss may be due
+   * to an outage.
    */
-  void observedIfUnadopted(Method method, Object target, Cache cache) {
-    if (!observed.containsKey(new MethodClassKey(method, target.getClass()))
-        && !classifier.resolved(cache).isProtected()) {
-      observed(method, target, cache);
+  void recordMissIfUnadopted(Method method, Object target, Cache cache) {
+    if (!methodsWithMiss.containsKey(new MethodClassKey(method, target.getClass()))
+        && !classifier.classifyResolved(cache).isProtected()) {
+      recordMiss(method, target, cache);
     }
   }
 

@@ -110,8 +110,8 @@ public final class ShutdownReplay implements SmartLifecycle {
       return CompletableFuture.completedFuture(true);
     }
     // Also wait for background fills and releases, which would otherwise leave their leases behind.
-    return route.whileAnswering(
-        CompletableFuture.allOf(released, route.idle()),
+    return route.whenDoneOrStalled(
+        CompletableFuture.allOf(released, route.whenIdle()),
         Collections.max(List.of(store.commandTimeout(), MIN_SILENCE)));
   }
 

@@ -41,7 +41,7 @@ final class SyncCacheOperationSource implements CacheOperationSource {
         && only.getCacheNames().size() == 1
         && !StringUtils.hasText(only.getUnless())
         && only.getCacheResolver().isEmpty()
-        && RecordingCacheOperationSource.isOurs(only)
+        && RecordingCacheOperationSource.usesPaddockManager(only)
         && ResultKind.of(method) != ResultKind.UNSUPPORTED) {
       return known.computeIfAbsent(
           new MethodClassKey(method, targetClass), key -> List.of(withSync(only)));

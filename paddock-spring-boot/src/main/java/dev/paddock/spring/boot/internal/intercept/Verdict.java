@@ -34,7 +34,7 @@ record Verdict(String mode, String reason, boolean warn) {
     return reason.isEmpty();
   }
 
-  Verdict better(Verdict other) {
+  Verdict ifUnprotectedUse(Verdict other) {
     return isProtected() ? this : other;
   }
 }

@@ -42,11 +42,11 @@ public class CallTrace {
   }
 
   /** Returns the trace of a subscriber, given the observation in its context. */
-  CallTrace subscribing(@Nullable Object observation) {
+  CallTrace forSubscriber(@Nullable Object observation) {
     return this;
   }
 
-  public @Nullable WaitObserver waits(String cache) {
+  public @Nullable WaitObserver waitObserver(String cache) {
     return null;
   }
 

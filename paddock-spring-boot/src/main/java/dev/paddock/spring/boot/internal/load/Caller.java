@@ -36,7 +36,7 @@ public final class Caller {
 
   private final boolean holdsConnection;
   private final boolean mayHaveWritten;
-  private final boolean holdsPuts = ExpectedPut.anyAwaitsCommit();
+  private final boolean hasDeferredPuts = ExpectedPut.anyAwaitsCommit();
   private final CallTrace trace;
 
   /** Describes a call that the current thread is making. */
@@ -75,7 +75,7 @@ public final class Caller {
   }
 
   /** Describes a subscription to the publisher that this call returned. */
-  public Caller subscribing(ContextView context) {
+  public Caller forSubscriber(ContextView context) {
     TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
     return new Caller(
         method,
@@ -85,7 +85,7 @@ public final class Caller {
             || (transaction != null
                 && transaction.isActualTransactionActive()
                 && !transaction.isCurrentTransactionReadOnly()),
-        trace.subscribing(context.getOrDefault(CallTrace.CONTEXT_KEY, null)));
+        trace.forSubscriber(context.getOrDefault(CallTrace.CONTEXT_KEY, null)));
   }
 
   public static Context withoutTransaction(ContextView context) {
@@ -109,7 +109,7 @@ public final class Caller {
         // A transaction that has written holds row locks.
         () -> mayHaveWritten || ContendedLocks.areHeldBy(thread),
         mayHaveWritten,
-        holdsPuts,
+        hasDeferredPuts,
         null);
   }
 

@@ -28,7 +28,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private final dev.paddock.Cache<?, ?> engine;
   private final Object id;
   private final boolean hasMaxWait;
-  protected volatile Reach reach;
+  protected volatile SharingScope reach;
 
   /** Whether this thread holds the key's lease from an earlier call in its transaction. */
   private boolean holdsLease;
@@ -39,7 +39,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private boolean changesAtCommit;
 
   protected ClaimedEntry(
-      dev.paddock.Cache<?, ?> engine, Object id, boolean hasMaxWait, Reach reach) {
+      dev.paddock.Cache<?, ?> engine, Object id, boolean hasMaxWait, SharingScope reach) {
     this.engine = engine;
     this.id = id;
     this.hasMaxWait = hasMaxWait;
@@ -57,7 +57,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   /** Prepares to store the result of a load that has a grant. */
-  protected abstract Store granted(OpenLoad load);
+  protected abstract Store storeUnderGrant(OpenLoad load);
 
   @Override
   public @Nullable Object get(
@@ -65,9 +65,9 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent) {
     holdsLease = ExpectedPut.isStillOpen(id);
-    boolean full = storesAtCommit() && ExpectedPut.isFull();
-    putsWithoutLease = full && reach == Reach.FLEET;
-    reach = holdsLease || full ? Reach.CALLER : reach;
+    boolean full = storesAtCommit() && ExpectedPut.isDeferredLimitReached();
+    putsWithoutLease = full && reach == SharingScope.FLEET;
+    reach = holdsLease || full ? SharingScope.CALLER : reach;
     return new ClaimLoop<>(this, caller, parent, hit()).get(loader);
   }
 
@@ -87,15 +87,16 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   @Override
   public Store open(OpenLoad load) {
     if (load.isGranted()) {
-      return granted(load);
+      return storeUnderGrant(load);
     }
     if (holdsLease) {
-      return immediately(put -> ExpectedPut.replaceValue(id, put));
+      return synchronousStore(put -> ExpectedPut.replaceValue(id, put));
     }
     // If protection was switched off during the wait, put the value as plain Spring would.
     boolean plain =
-        putsWithoutLease || (reach == Reach.FLEET && Coordinator.of(engine).bypass() != null);
-    return immediately(plain ? Runnable::run : put -> {});
+        putsWithoutLease
+            || (reach == SharingScope.FLEET && Coordinator.of(engine).bypass() != null);
+    return synchronousStore(plain ? Runnable::run : put -> {});
   }
 
   @Override
@@ -105,12 +106,12 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   @Override
-  public final boolean fenceIfEvicted() {
+  public final boolean revokeLeasesIfEvicted() {
     return CommitRevocations.revokeIfEvicted(engine, engineKey());
   }
 
   /** Records that the commit will evict or update this key before it puts the loaded value. */
-  public final void followDeferredWrite() {
+  public final void markChangedAtCommit() {
     changesAtCommit = true;
   }
 
@@ -124,7 +125,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     CacheTransaction.onRollback(id, step);
   }
 
-  protected static Store immediately(Consumer<Runnable> store) {
+  protected static Store synchronousStore(Consumer<Runnable> store) {
     return put -> {
       store.accept(put);
       return completedFuture(true);
@@ -146,7 +147,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   @Override
-  public final Reach reach() {
+  public final SharingScope reach() {
     return reach;
   }
 

@@ -40,7 +40,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   private final Object id;
   private final OpenLoad load;
   private final Fill fill;
-  private boolean arrived;
+  private boolean reachedWriter;
   private boolean committing;
 
   /** How many of the transaction's earlier puts of this key must be skipped. */
@@ -56,7 +56,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   public static void capture(Object id, OpenLoad load, Fill fill, Runnable put) {
     ExpectedPut expected = new ExpectedPut(id, load, fill);
     CURRENT.run(expected, put);
-    if (expected.arrived || !TransactionSynchronizationManager.isSynchronizationActive()) {
+    if (expected.reachedWriter || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
     if (!TransactionSynchronizationManager.hasResource(Deferred.class)) {
@@ -78,10 +78,10 @@ public final class ExpectedPut implements TransactionSynchronization {
    * Stores a put under its load's lease, or drops it if a later load supersedes it. Returns false
    * if the put belongs to no load, so the caller must send it.
    */
-  public static boolean fills(Object id, byte[] value, @Nullable Duration timeToLive) {
+  public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();
     ExpectedPut expected =
-        now != null && !now.arrived && now.id.equals(id) ? now : deferred().get(id);
+        now != null && !now.reachedWriter && now.id.equals(id) ? now : deferred().get(id);
     if (expected == null || WriteIntent.current() == WriteIntent.UPDATE) {
       return false;
     }
@@ -108,7 +108,7 @@ public final class ExpectedPut implements TransactionSynchronization {
           ranges.stream().anyMatch(KeyRange::isPattern)
               ? deferred.values().stream()
               : ranges.stream()
-                  .flatMap(key -> Stream.of(key, key.twin()))
+                  .flatMap(key -> Stream.of(key, key.toggleSignalPrefix()))
                   .map(key -> deferred.get(ClaimedEntry.idOf(store, key.bytes())));
       concerned.forEach(
           expected -> {
@@ -126,7 +126,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /** Returns whether this thread has reached the limit of loads that wait for a commit. */
-  static boolean isFull() {
+  static boolean isDeferredLimitReached() {
     return deferred().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
   }
 
@@ -150,7 +150,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   private void forget() {
-    arrived = true;
+    reachedWriter = true;
     Map<Object, ExpectedPut> all = deferred();
     if (!all.isEmpty() && all.remove(id, this) && all.isEmpty()) {
       TransactionSynchronizationManager.unbindResource(Deferred.class);

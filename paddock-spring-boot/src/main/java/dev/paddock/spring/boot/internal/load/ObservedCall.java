@@ -53,7 +53,7 @@ final class ObservedCall extends CallTrace {
   }
 
   @Override
-  CallTrace subscribing(@Nullable Object observation) {
+  CallTrace forSubscriber(@Nullable Object observation) {
     TracingContext tracing =
         observation instanceof Observation subscriber
             ? subscriber.getContextView().get(TracingContext.class)
@@ -62,7 +62,7 @@ final class ObservedCall extends CallTrace {
   }
 
   @Override
-  public WaitObserver waits(String cache) {
+  public WaitObserver waitObserver(String cache) {
     return () -> {
       Span wait = start(WAIT, "wait for ", cache);
       return end -> {
@@ -121,7 +121,7 @@ final class ObservedCall extends CallTrace {
   }
 
   private static void fail(Span span, Throwable failure) {
-    Throwable cause = SharedLoad.original(Completions.unwrap(failure));
+    Throwable cause = SharedLoad.unwrapFailure(Completions.unwrap(failure));
     if (cause instanceof CancellationException) {
       stop(span, "cancelled");
     } else {

@@ -20,7 +20,7 @@ public interface ProtectedEntry {
     CompletableFuture<?> put(Runnable put);
 
     /** Receives a result that must not be cached, as when {@code unless} rejects it. */
-    default void veto(@Nullable Object result) {}
+    default void onUncacheable(@Nullable Object result) {}
   }
 
   /** Identifies the key within this process. */

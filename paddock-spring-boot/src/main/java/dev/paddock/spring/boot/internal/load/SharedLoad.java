@@ -29,7 +29,7 @@ public final class SharedLoad {
   private final @Nullable OpenLoad parent;
   private final Predicate<@Nullable Object> cacheable;
   private final Consumer<@Nullable Object> put;
-  private volatile @Nullable OpenLoad own;
+  private volatile @Nullable OpenLoad ownLoad;
 
   public SharedLoad(
       ProtectedEntry entry,
@@ -45,12 +45,15 @@ public final class SharedLoad {
   }
 
   /** Returns the caller's own load, if it has one with a grant. */
-  public @Nullable OpenLoad granted() {
-    OpenLoad load = own;
+  public @Nullable OpenLoad grantedLoad() {
+    OpenLoad load = ownLoad;
     return load != null && load.isGranted() ? load : null;
   }
 
-  /** Returns the loaded value, or throws another caller's failure as {@link ClaimLoop.PassedOn}. */
+  /**
+   * Returns the loaded value, or throws another caller's failure as {@link
+   * ClaimLoop.SharedFailureException}.
+   */
   public @Nullable Object get(Method<@Nullable Object> method) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
@@ -108,26 +111,26 @@ public final class SharedLoad {
   }
 
   private ProtectedEntry.Store open(OpenLoad load) {
-    own = load;
+    ownLoad = load;
     return entry.open(load);
   }
 
   private CompletionStage<?> end(
       OpenLoad load, ProtectedEntry.Store store, @Nullable Object value, boolean failed) {
-    load.returned();
+    load.markReturned();
     if (!failed && cacheable.test(value)) {
       return store.put(() -> put.accept(value));
     }
     Runnable nested = load.nestedPut;
     CompletableFuture<?> written = nested == null ? completedFuture(true) : store.put(nested);
     if (!failed) {
-      store.veto(value);
+      store.onUncacheable(value);
     }
     return written;
   }
 
   private Claimant claimant() {
-    return caller.claimant().observedBy(caller.trace().waits(entry.engine().name()));
+    return caller.claimant().observedBy(caller.trace().waitObserver(entry.engine().name()));
   }
 
   private @Nullable Object deferToOuterLoad(OpenLoad outer, @Nullable Object value) {
@@ -138,18 +141,18 @@ public final class SharedLoad {
   }
 
   /** Returns another caller's failure in the form in which this caller's method would throw it. */
-  public static RuntimeException passedOn(ClaimLoop.PassedOn passed) {
-    return unchecked(original(passed));
+  public static RuntimeException unwrapSharedFailure(ClaimLoop.SharedFailureException passed) {
+    return unchecked(unwrapFailure(passed));
   }
 
   /** Strips Spring's and Paddock's wrappers from a method's exception. */
-  public static Throwable original(Throwable thrown) {
+  public static Throwable unwrapFailure(Throwable thrown) {
     Throwable cause = thrown.getCause();
     return cause != null
             && (thrown instanceof ThrowableWrapper
                 || thrown instanceof ValueRetrievalException
-                || thrown instanceof ClaimLoop.PassedOn)
-        ? original(cause)
+                || thrown instanceof ClaimLoop.SharedFailureException)
+        ? unwrapFailure(cause)
         : thrown;
   }
 

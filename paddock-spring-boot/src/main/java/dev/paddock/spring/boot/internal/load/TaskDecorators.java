@@ -38,7 +38,7 @@ public final class TaskDecorators {
         return decorated;
       };
     }
-    return Capabilities.ASYNC_RESULTS
+    return Capabilities.CACHES_ASYNC_RESULTS
             && ClassUtils.isPresent(
                 "io.micrometer.context.ContextSnapshotFactory",
                 TaskDecorator.class.getClassLoader())

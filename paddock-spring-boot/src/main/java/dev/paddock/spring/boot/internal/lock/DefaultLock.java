@@ -41,7 +41,8 @@ public final class DefaultLock implements AutoCloseable {
       LeaseLock lock = instance;
       if (lock == null) {
         lock =
-            builder.apply(listeners.orRelay(event -> listeners.emit(each -> each.onEvent(event))));
+            builder.apply(
+                listeners.listenersOrRelay(event -> listeners.emit(each -> each.onEvent(event))));
         instance = lock;
       }
       return lock;

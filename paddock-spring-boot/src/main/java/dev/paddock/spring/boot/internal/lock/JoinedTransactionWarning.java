@@ -24,7 +24,7 @@ final class JoinedTransactionWarning {
 
   /** Called when the method is invoked inside a read-write transaction. */
   void onCall() {
-    if (!checked.getAndSet(true) && joins()) {
+    if (!checked.getAndSet(true) && joinsCallersTransaction()) {
       Logs.of(Leased.class)
           .warn(
               LeasedMethod.describe(method)
@@ -35,7 +35,7 @@ final class JoinedTransactionWarning {
     }
   }
 
-  private boolean joins() {
+  private boolean joinsCallersTransaction() {
     TransactionDefinition declared =
         new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, target);
     return declared == null

@@ -79,7 +79,7 @@ final class LeasedCall {
   void stopOnLoss(Runnable stop) {
     if (method.options.isInterruptOnLoss()) {
       var unused = lost.thenRun(stop);
-      shared.watch(onLoss);
+      shared.addLossListener(onLoss);
     }
   }
 
@@ -93,7 +93,7 @@ final class LeasedCall {
   }
 
   private CompletableFuture<?> release(Duration hold) {
-    shared.unwatch(onLoss);
+    shared.removeLossListener(onLoss);
     return shared.leave(hold).thenRun(() -> ended.complete(true));
   }
 

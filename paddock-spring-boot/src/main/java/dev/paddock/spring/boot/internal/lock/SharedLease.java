@@ -126,7 +126,7 @@ public final class SharedLease implements WorkScope.Sharing {
    * Runs the watcher at least once when the lease is lost. Unlike a callback of the lease, it can
    * be removed, so that a long hold does not collect one for each nested call.
    */
-  void watch(Runnable watcher) {
+  void addLossListener(Runnable watcher) {
     watchers.add(watcher);
     if (lost) {
       watcher.run();
@@ -140,7 +140,7 @@ public final class SharedLease implements WorkScope.Sharing {
     }
   }
 
-  void unwatch(Runnable watcher) {
+  void removeLossListener(Runnable watcher) {
     watchers.remove(watcher);
   }
 }

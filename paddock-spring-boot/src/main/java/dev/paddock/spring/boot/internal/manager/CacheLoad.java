@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.LoadContext;
-import dev.paddock.spring.boot.internal.transaction.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class CacheLoad {
   private final ValueTypes types;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
-  private final Supplier<@Nullable ValueCheck> checks;
+  private final Supplier<@Nullable StalenessCheck> checks;
   private volatile @Nullable Object original;
-  private volatile @Nullable Object offered;
+  private volatile @Nullable Object givenToEngine;
 
   CacheLoad(
       ValueTypes types,
       Function<@Nullable Object, @Nullable Duration> timeToLive,
-      Supplier<@Nullable ValueCheck> checks) {
+      Supplier<@Nullable StalenessCheck> checks) {
     this.checks = checks;
     this.types = types;
     this.timeToLive = timeToLive;
@@ -37,16 +37,16 @@ final class CacheLoad {
    * object as a placeholder if the result can't be copied, or if the transaction may have read it
    * before the key changed.
    */
-  @Nullable Object offer(@Nullable Object value, LoadContext<Object, Object> context) {
+  @Nullable Object copyForStorage(@Nullable Object value, LoadContext<Object, Object> context) {
     if (value instanceof UnstoredResult) {
       context.skipCaching();
       return value;
     }
-    ValueCheck check = checks.get();
+    StalenessCheck check = checks.get();
     if (check != null && !check.isCurrent().join()) {
       context.skipCaching();
       original = value;
-      offered = this;
+      givenToEngine = this;
       return this;
     }
     Duration ttl = timeToLive.apply(value);
@@ -62,7 +62,7 @@ final class CacheLoad {
       copy = this;
     }
     original = value;
-    offered = copy;
+    givenToEngine = copy;
     return copy;
   }
 
@@ -73,6 +73,6 @@ final class CacheLoad {
 
   /** Returns the original if the engine's answer is this caller's own result, else its copy. */
   @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
-    return answer != null && answer == offered ? original : copy.apply(answer);
+    return answer != null && answer == givenToEngine ? original : copy.apply(answer);
   }
 }

@@ -40,8 +40,8 @@ public final class CacheMethods {
     return Set.copyOf(types.keySet());
   }
 
-  void check() {
-    types.values().forEach(ValueTypes::check);
+  void createCodecs() {
+    types.values().forEach(ValueTypes::createCodecs);
   }
 
   /** Returns whether the method with this qualified name is cacheable in this cache. */

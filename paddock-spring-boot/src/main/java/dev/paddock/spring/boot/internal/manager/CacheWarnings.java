@@ -11,7 +11,7 @@ import org.apache.commons.logging.Log;
 
 /** Logs each distinct warning about one cache once. Thread-safe. */
 final class CacheWarnings {
-  static final String ADOPT =
+  static final String ADOPTION_ADVICE =
       "With spring.cache.type=redis and @EnableCaching, Paddock adopts Spring's RedisCacheManager,"
           + " which keeps its serializer and behavior";
 
@@ -25,7 +25,7 @@ final class CacheWarnings {
     this.cache = cache;
   }
 
-  void once(Object subject, String message) {
+  void warnOnce(Object subject, String message) {
     if (subjects.size() < MAX_SUBJECTS && subjects.add(subject)) {
       log.warn(Logs.escaped("cache \"" + cache + "\": " + message));
     }

@@ -14,14 +14,14 @@ import org.springframework.util.ClassUtils;
 /** Chooses between Jackson 2 and Jackson 3. */
 public final class JsonCodecs {
   /** The classes by which Jackson 3 is detected. A native image needs hints for them. */
-  public static final List<String> CLASSES_3 =
+  public static final List<String> JACKSON_3_CLASSES =
       List.of("dev.paddock.jackson.JacksonCodec", "tools.jackson.databind.json.JsonMapper");
 
-  public static final List<String> CLASSES_2 =
+  public static final List<String> JACKSON_2_CLASSES =
       List.of("dev.paddock.jackson2.Jackson2Codec", "com.fasterxml.jackson.databind.ObjectMapper");
 
-  private static final boolean JACKSON_3 = arePresent(CLASSES_3);
-  private static final boolean JACKSON_2 = arePresent(CLASSES_2);
+  private static final boolean JACKSON_3 = arePresent(JACKSON_3_CLASSES);
+  private static final boolean JACKSON_2 = arePresent(JACKSON_2_CLASSES);
 
   private JsonCodecs() {}
 

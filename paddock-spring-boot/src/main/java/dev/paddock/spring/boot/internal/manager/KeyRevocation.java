@@ -35,12 +35,13 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
   }
 
   @Override
-  public Pending fence(Collection<KeyRange> ranges) {
-    return new Running(start(ranges).completeOnTimeout(false, MAX_WAIT_SECONDS, TimeUnit.SECONDS));
+  public Pending revokeLeases(Collection<KeyRange> ranges) {
+    return new Running(
+        revokeLeasesAsync(ranges).completeOnTimeout(false, MAX_WAIT_SECONDS, TimeUnit.SECONDS));
   }
 
   @Override
-  public CompletableFuture<Boolean> start(Collection<KeyRange> ranges) {
+  public CompletableFuture<Boolean> revokeLeasesAsync(Collection<KeyRange> ranges) {
     if (OpenLoad.find(NativeEntry.id(cache, key), OpenLoad.current()) != null) {
       // The evicting method is itself loading the key, and must keep its lease.
       return completedFuture(true);

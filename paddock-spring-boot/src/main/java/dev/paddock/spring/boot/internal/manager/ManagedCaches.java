@@ -45,7 +45,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   private final Paddock paddock;
   private final PaddockProperties properties;
-  private final BooleanSupplier off;
+  private final BooleanSupplier cachingDisabled;
   private final CacheMethods methods;
   private final ValueCodecs codecs;
   private final List<PaddockCacheCustomizer> customizers;
@@ -59,7 +59,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   public ManagedCaches(
       Paddock paddock,
-      BooleanSupplier off,
+      BooleanSupplier cachingDisabled,
       PaddockProperties properties,
       CacheMethods methods,
       ValueCodecs codecs,
@@ -67,7 +67,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       Supplier<CacheErrorHandler> errors,
       ClassLoader loader) {
     this.paddock = paddock;
-    this.off = off;
+    this.cachingDisabled = cachingDisabled;
     this.properties = properties;
     this.methods = methods;
     this.codecs = codecs;
@@ -78,7 +78,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   public void start(ApplicationContext context) {
     springSettings = RedisCacheSettings.of(context);
-    hasPool = LoadLimits.hasPool(context);
+    hasPool = LoadLimits.hasDataSource(context);
     BeanFactory beans = context.getAutowireCapableBeanFactory();
     if (AutoConfigurationPackages.has(beans)) {
       packages = AutoConfigurationPackages.get(beans);
@@ -97,7 +97,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     return paddock;
   }
 
-  public void recordIn(OutboxRecorder recorder) {
+  public void useOutbox(OutboxRecorder recorder) {
     outbox = recorder;
   }
 
@@ -116,10 +116,10 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     CacheOptions.apply(name, properties, builder);
     // Outside the map's lock, because a customizer may look up beans.
     customizers.forEach(each -> each.customize(name, builder));
-    return caches.computeIfAbsent(name, absent -> make(name, types, builder));
+    return caches.computeIfAbsent(name, absent -> buildCache(name, types, builder));
   }
 
-  private Cache make(String name, ValueTypes types, CacheBuilder<Object, Object> builder) {
+  private Cache buildCache(String name, ValueTypes types, CacheBuilder<Object, Object> builder) {
     RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
     boolean computedTtl = applySpringSettings(spring, builder);
     PrefixedKeys keys = new PrefixedKeys(spring);
@@ -157,12 +157,12 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     if (hasPool) {
       Coordinator.of(cache).reservePermits();
     }
-    if (off.getAsBoolean()) {
+    if (cachingDisabled.getAsBoolean()) {
       cache.setEnabled(false);
     } else if (!standardKeys && spring.computesPrefix()) {
       cache.setEnabled(false);
       new CacheWarnings(name)
-          .once(
+          .warnOnce(
               keys,
               "caching is off, because a custom keyFormat can't be combined with a computed"
                   + " prefix. Move the prefix into the key format, or remove the key format");
@@ -186,7 +186,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
             computedTtl ? spring : null,
             setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
             () -> outbox,
-            off);
+            cachingDisabled);
     return new SpringCache(
         name, cache, types, policy, new TransactionalReads(name, methods), errors);
   }
@@ -218,7 +218,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       String text = own.getTypes().get(i);
       try {
         Type type = TypeNames.parse(text, loader);
-        if (!TypeNames.isClosed(type)) {
+        if (!TypeNames.isSpecific(type)) {
           throw new IllegalArgumentException("it must name a specific type, not Object");
         }
         types.declare(type, property);

@@ -57,11 +57,11 @@ public final class NativeEntry implements ProtectedEntry {
     }
   }
 
-  public boolean loadsElsewhere() {
-    return loadsElsewhere(engine.configuration());
+  public boolean loadsOnOtherThread() {
+    return loadsOnOtherThread(engine.configuration());
   }
 
-  static boolean loadsElsewhere(CacheConfiguration<?, ?> configuration) {
+  static boolean loadsOnOtherThread(CacheConfiguration<?, ?> configuration) {
     return !configuration.refreshOnCaller()
         || configuration.softLoadTimeout() != null
         || configuration.hardLoadTimeout() != null;
@@ -111,7 +111,7 @@ public final class NativeEntry implements ProtectedEntry {
         throw thrown == null ? e : thrown;
       }
       if (e instanceof ValueRetrievalException) {
-        throw SharedLoad.unchecked(SharedLoad.original(e));
+        throw SharedLoad.unchecked(SharedLoad.unwrapFailure(e));
       }
       errors.handleCacheGetError(e, cache, key);
       return UnsharedEntry.<@Nullable Object>call(engine, method);
@@ -148,7 +148,7 @@ public final class NativeEntry implements ProtectedEntry {
       }
 
       @Override
-      public void veto(@Nullable Object result) {
+      public void onUncacheable(@Nullable Object result) {
         throw new UnstoredResult(result);
       }
     };

@@ -76,7 +76,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
         throw e;
       }
       // RedisCacheManager accepts any object among several arguments, so the call must not fail.
-      warnings.once(SimpleKey.class, "every call is a miss, because " + e.getMessage());
+      warnings.warnOnce(SimpleKey.class, "every call is a miss, because " + e.getMessage());
       return SpringKeys.INSTANCE.format(UUID.randomUUID());
     }
   }

@@ -43,13 +43,13 @@ public final class RecordingCacheOperationSource implements CacheOperationSource
       methods.add(
           method,
           targetClass == null ? method.getDeclaringClass() : targetClass,
-          operations.stream().filter(operation -> isOurs(operation)).toList());
+          operations.stream().filter(operation -> usesPaddockManager(operation)).toList());
       known.add(key);
     }
     return operations;
   }
 
-  public static boolean isOurs(CacheOperation operation) {
+  public static boolean usesPaddockManager(CacheOperation operation) {
     return !StringUtils.hasText(operation.getCacheManager())
         || MANAGERS.contains(operation.getCacheManager());
   }

@@ -25,7 +25,7 @@ import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
-import dev.paddock.spring.boot.internal.transaction.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -65,21 +65,22 @@ public final class SpringCache implements Cache, NativeCaching {
    * The Spring-specific settings of a cache.
    *
    * @param options the options of every call
-   * @param keys binds a key to the calling thread's prefix
+   * @param keyBinder binds a key to the calling thread's prefix
    * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
    * @param ttlFunction the source of each entry's TTL, if that is computed
    * @param transactionAware whether changes wait for the commit
    * @param outbox records changes in the caller's transaction
-   * @param off whether caching must stop, because stored values may be those of another database
+   * @param cachingDisabled whether caching must stop, because stored values may be those of another
+   *     database
    */
   record Policy(
       CallOptions<Object, Object> options,
-      UnaryOperator<Object> keys,
+      UnaryOperator<Object> keyBinder,
       Supplier<@Nullable String> prefixTag,
       @Nullable RedisCacheSettings ttlFunction,
       boolean transactionAware,
       Supplier<OutboxRecorder> outbox,
-      BooleanSupplier off) {}
+      BooleanSupplier cachingDisabled) {}
 
   SpringCache(
       String name,
@@ -113,7 +114,7 @@ public final class SpringCache implements Cache, NativeCaching {
     ValueWrapper found = hasDeferredWrite(bound) ? null : readFresh(bound);
     // Do not count the interceptor's own reads, because a protected load follows them.
     if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
-      Coordinator.of(cache).unprotectedLoads().onMiss(identity(bound).hashCode());
+      Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(bound).hashCode());
     }
     return found;
   }
@@ -122,7 +123,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @SuppressWarnings("unchecked") // The value's class is checked below.
   public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
     if (type != null) {
-      types.expect(type);
+      types.allowClass(type);
     }
     ValueWrapper found = get(key);
     Object value = found == null ? null : found.get();
@@ -142,7 +143,8 @@ public final class SpringCache implements Cache, NativeCaching {
   @SuppressWarnings("unchecked") // the caller knows what its loader returns
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
     OutboxDeliveries.await();
-    if (!mayStore() && !(outbox().checksValues() && reads.mayBeChecked(cache.configuration()))) {
+    if (!mayStore()
+        && !(outbox().checksValues() && reads.mayStoreAfterOutboxCheck(cache.configuration()))) {
       ValueWrapper found = get(key);
       if (found != null) {
         return (T) found.get();
@@ -166,7 +168,7 @@ public final class SpringCache implements Cache, NativeCaching {
           cache.get(
               bound,
               new Loaders.Blocking(
-                  (k, context) -> load.offer(call(valueLoader), context), claimant),
+                  (k, context) -> load.copyForStorage(call(valueLoader), context), claimant),
               policy.options);
       if (answer instanceof UnstoredResult vetoed) {
         throw new ValueRetrievalException(key, valueLoader, vetoed);
@@ -199,11 +201,11 @@ public final class SpringCache implements Cache, NativeCaching {
    */
   Object bind(Object key) {
     disableIfOff();
-    return policy.keys.apply(key);
+    return policy.keyBinder.apply(key);
   }
 
   private void disableIfOff() {
-    if (policy.off.getAsBoolean()) {
+    if (policy.cachingDisabled.getAsBoolean()) {
       cache.setEnabled(false);
     }
   }
@@ -353,7 +355,7 @@ public final class SpringCache implements Cache, NativeCaching {
                         Completions.unwrap(failure) instanceof UnstoredResult vetoed
                             ? CompletableFuture.completedFuture(vetoed)
                             : CompletableFuture.failedFuture(failure))
-                .thenApply(value -> load.offer(withoutNullMarker(value), context));
+                .thenApply(value -> load.copyForStorage(withoutNullMarker(value), context));
     CompletableFuture<Object> result = new CompletableFuture<>();
     try {
       relay(
@@ -443,9 +445,9 @@ public final class SpringCache implements Cache, NativeCaching {
       outbox().record(rows -> rows.invalidate(cache, bound));
       markOutboxRow(key);
     } else if (WriteIntent.current() == WriteIntent.OTHER && cache.isEnabled()) {
-      Coordinator.of(cache).unprotectedLoads().onPut(identity(bound).hashCode());
+      Coordinator.of(cache).unprotectedLoads().onPut(formattedKey(bound).hashCode());
     }
-    ValueCheck check = outbox().checkOfPut(cache.name(), cache, bound);
+    StalenessCheck check = outbox().checkOfPut(cache.name(), cache, bound);
     AtomicBoolean undone = new AtomicBoolean();
     if (!defersWrites()) {
       outbox()
@@ -456,11 +458,12 @@ public final class SpringCache implements Cache, NativeCaching {
               });
       store(bound, plain, ttl, check);
     }
-    if (defersWrites() || (WriteIntent.current() != WriteIntent.FILL && isChanged(bound))) {
-      CacheTransaction.begin()
+    if (defersWrites()
+        || (WriteIntent.current() != WriteIntent.FILL && isChangedInTransaction(bound))) {
+      CacheTransaction.getOrRegister()
           .afterCommit(
               scope(),
-              identity(bound),
+              formattedKey(bound),
               () -> {
                 try {
                   if (!undone.get()) {
@@ -482,18 +485,21 @@ public final class SpringCache implements Cache, NativeCaching {
     if (!policy.transactionAware
         && !OutboxRecorder.NONE.equals(outbox())
         && CacheTransaction.isActive()) {
-      CacheTransaction.begin()
-          .afterCommit(scope(), key == null ? null : identity(bind(key)), () -> {});
+      CacheTransaction.getOrRegister()
+          .afterCommit(scope(), key == null ? null : formattedKey(bind(key)), () -> {});
     }
   }
 
-  private boolean isChanged(Object bound) {
+  private boolean isChangedInTransaction(Object bound) {
     CacheTransaction changes = CacheTransaction.current();
-    return changes != null && changes.hasTouched(scope(), identity(bound));
+    return changes != null && changes.hasTouched(scope(), formattedKey(bound));
   }
 
   private void store(
-      Object bound, @Nullable Object value, @Nullable Duration ttl, @Nullable ValueCheck check) {
+      Object bound,
+      @Nullable Object value,
+      @Nullable Duration ttl,
+      @Nullable StalenessCheck check) {
     OutboxDeliveries.await();
     Object copy = value == null ? null : types.snapshot(value);
     if ((value != null && copy == null) || (check != null && !check.beforePut().join())) {
@@ -516,7 +522,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
-      types.expect(value.getClass());
+      types.allowClass(value.getClass());
     }
     return putIfAbsent(key, value, policy.options);
   }
@@ -526,14 +532,14 @@ public final class SpringCache implements Cache, NativeCaching {
     OutboxDeliveries.await();
     AtomicBoolean stored = new AtomicBoolean();
     Object bound = bind(key);
-    ValueCheck check = outbox().checkOfPutIfAbsent(cache.name(), cache, bound);
+    StalenessCheck check = outbox().checkOfPutIfAbsent(cache.name(), cache, bound);
     CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> check);
     Object found =
         cache.get(
             bound,
             (k, context) -> {
               stored.set(true);
-              return load.offer(withoutNullMarker(value), context);
+              return load.copyForStorage(withoutNullMarker(value), context);
             },
             options.alwaysFresh());
     if (load.isUnshareable(found)) {
@@ -560,10 +566,10 @@ public final class SpringCache implements Cache, NativeCaching {
 
   private void evictAfterCommit(Object key) {
     Object bound = bind(key);
-    CacheTransaction.begin()
+    CacheTransaction.getOrRegister()
         .afterCommit(
             scope(),
-            identity(bound),
+            formattedKey(bound),
             () -> {
               try {
                 cache.invalidate(bound);
@@ -619,7 +625,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   private void clearAfterCommit() {
     String tag = policy.prefixTag.get();
-    CacheTransaction.begin()
+    CacheTransaction.getOrRegister()
         .afterCommit(
             scope(),
             null,
@@ -676,11 +682,11 @@ public final class SpringCache implements Cache, NativeCaching {
 
   /** Returns whether the calling thread's transaction has a deferred write of this key. */
   private boolean hasDeferredWrite(Object key) {
-    return policy.transactionAware && isChanged(key);
+    return policy.transactionAware && isChangedInTransaction(key);
   }
 
   /** Returns the formatted key, because unequal keys such as 1 and 1L may name the same entry. */
-  private Object identity(Object bound) {
+  private Object formattedKey(Object bound) {
     return ByteBuffer.wrap(cache.configuration().keyFormat().format(bound));
   }
 

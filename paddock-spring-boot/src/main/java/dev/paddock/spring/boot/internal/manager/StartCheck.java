@@ -29,6 +29,6 @@ public final class StartCheck implements SmartInitializingSingleton {
     Binder.get(environment)
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))
         .ifBound(names -> names.forEach(manager::getCache));
-    methods.check();
+    methods.createCodecs();
   }
 }

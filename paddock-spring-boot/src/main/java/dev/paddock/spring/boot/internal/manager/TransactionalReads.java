@@ -48,7 +48,7 @@ final class TransactionalReads {
     String transaction =
         Objects.toString(
             TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
-    warnings.once(
+    warnings.warnOnce(
         transaction,
         "results of "
             + methods.describeMethods(cache)
@@ -58,7 +58,7 @@ final class TransactionalReads {
             + " read-only at READ COMMITTED, or set "
             + CacheOptions.bracketed(cache)
             + ".transaction-aware=false if it never changes this data. "
-            + CacheWarnings.ADOPT);
+            + CacheWarnings.ADOPTION_ADVICE);
   }
 
   /** Returns whether a load for this cache may be stored and shared. */
@@ -81,12 +81,12 @@ final class TransactionalReads {
    * Returns whether a load may be stored if the outbox finds its snapshot recent enough. That
    * requires a read-only transaction, and a load that runs on this thread.
    */
-  boolean mayBeChecked(CacheConfiguration<?, ?> configuration) {
+  boolean mayStoreAfterOutboxCheck(CacheConfiguration<?, ?> configuration) {
     CacheTransaction changes = CacheTransaction.current();
     return CacheTransaction.isActive()
         && TransactionSynchronizationManager.isCurrentTransactionReadOnly()
         && (changes == null || !changes.hasTouchedAnything())
-        && !NativeEntry.loadsElsewhere(configuration);
+        && !NativeEntry.loadsOnOtherThread(configuration);
   }
 
   private static boolean readsCommitted() {

@@ -36,12 +36,12 @@ final class TypeNames {
   }
 
   /** Returns false for {@code Object} and type variables, which would admit any stored class. */
-  static boolean isClosed(Type type) {
+  static boolean isSpecific(Type type) {
     if (type instanceof TypeVariable<?>) {
       return false;
     }
     if (type instanceof WildcardType wildcard) {
-      return isClosed(wildcard.getUpperBounds()[0]);
+      return isSpecific(wildcard.getUpperBounds()[0]);
     }
     return !type.equals(Object.class);
   }

@@ -56,7 +56,7 @@ import org.springframework.core.ResolvableType;
  */
 public final class ValueTypes implements Codec<Object> {
   /** Types that need no declaration for the typed form. */
-  private static final List<Class<?>> BASIC =
+  private static final List<Class<?>> BASIC_TYPES =
       List.of(
           String.class,
           Boolean.class,
@@ -101,7 +101,7 @@ public final class ValueTypes implements Codec<Object> {
 
   ValueTypes(String cache) {
     this.warnings = new CacheWarnings(cache);
-    BASIC.forEach(this::encoding);
+    BASIC_TYPES.forEach(this::encoding);
   }
 
   /** Sets the codecs and the application's packages. Call it before the cache is used. */
@@ -114,13 +114,13 @@ public final class ValueTypes implements Codec<Object> {
   /** Allows a type. The source is the method or property that names it, for warnings. */
   public void declare(Type type, String source) {
     classes.declare(type);
-    if (TypeNames.isClosed(type)) {
+    if (TypeNames.isSpecific(type)) {
       encoding(type).sources.add(source);
     }
   }
 
   /** Allows a class that a caller names when it uses the cache directly. */
-  void expect(Class<?> type) {
+  void allowClass(Class<?> type) {
     if (type != Object.class && type.getTypeParameters().length == 0) {
       encoding(type);
     }
@@ -134,7 +134,7 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   /** Creates the codecs of the declared types, so that the first call does not have to. */
-  void check() {
+  void createCodecs() {
     if (codecs != null) {
       encodings.values().stream()
           .filter(encoding -> !encoding.sources.isEmpty())
@@ -202,7 +202,7 @@ public final class ValueTypes implements Codec<Object> {
     Object copy = verifiedCopy(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
       // Other instances know only the declared and basic names.
-      if (!encoding.sources.isEmpty() || BASIC.contains(encoding.raw)) {
+      if (!encoding.sources.isEmpty() || BASIC_TYPES.contains(encoding.raw)) {
         byte[] payload =
             TreeWriter.hasReferences(tree)
                 ? null
@@ -228,7 +228,7 @@ public final class ValueTypes implements Codec<Object> {
 
   private byte[] encodeWithCustomCodec(Object value) {
     if (encodingsFor(value).isEmpty()) {
-      expect(value.getClass());
+      allowClass(value.getClass());
     }
     for (Encoding encoding : encodingsFor(value)) {
       byte[] payload = encoding.tryEncode(value, back -> isRestoredByCustomCodec(value, back));
@@ -283,7 +283,7 @@ public final class ValueTypes implements Codec<Object> {
             .flatMap(encoding -> encoding.sources.stream())
             .sorted()
             .collect(Collectors.joining(", "));
-    warnings.once(
+    warnings.warnOnce(
         value.getClass(),
         "a value of "
             + value.getClass().getName()
@@ -291,7 +291,7 @@ public final class ValueTypes implements Codec<Object> {
             + " is returned but not stored, because "
             + reason
             + ". "
-            + CacheWarnings.ADOPT);
+            + CacheWarnings.ADOPTION_ADVICE);
   }
 
   @Override
@@ -330,7 +330,7 @@ public final class ValueTypes implements Codec<Object> {
       return TreeReader.read((List<?>) fields.codec().decode(body), classes);
     } catch (UnsupportedValueException e) {
       String message = "a stored value counts as a miss, because " + e.getMessage();
-      warnings.once(message, message);
+      warnings.warnOnce(message, message);
       throw new CodecException(message, null);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
       // Omit the cause, which may quote the value. A StackOverflowError comes from a set that

@@ -12,7 +12,7 @@ import dev.paddock.internal.claim.Writes.Command;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
-import dev.paddock.spring.boot.internal.transaction.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import dev.paddock.spring.boot.internal.writer.AdoptedPut;
 import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Records the writes of adopted caches in the outbox, and turns outdated puts into evictions. */
-record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements WriteDecorator {
+record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implements WriteDecorator {
   AdoptedOutbox(OutboxRecorder recorder) {
     this(recorder, new DelayedPuts());
   }
@@ -32,7 +32,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
     OutboxRows transaction = OutboxRows.current();
-    Refill refill = transaction == null ? null : transaction.repeatsClearOf;
+    Refill refill = transaction == null ? null : transaction.refillRepeatingClear;
     if (refill != null && refill.tryDeferClear(writes, range)) {
       return;
     }
@@ -50,7 +50,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
         });
     OwnPuts.drop(cache, range);
     if (WriteIntent.current() != WriteIntent.RECORD) {
-      held.drop(range);
+      delayedPuts.drop(range);
     }
   }
 
@@ -58,7 +58,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
   public void beforeStore(AdoptedWrites writes, byte[] key) {
     recorder.onRollback(
         () -> {
-          held.drop(KeyRange.key(key));
+          delayedPuts.drop(KeyRange.key(key));
           writes.evictInBackground(key);
         });
   }
@@ -74,7 +74,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
     AdoptedCache cache = writes.cache();
     beforeStore(writes, key);
     OwnPuts.add(cache, key, value);
-    ValueCheck check = recorder.checkOfPutIfAbsent(cache.name(), cache.engine(), key);
+    StalenessCheck check = recorder.checkOfPutIfAbsent(cache.name(), cache.engine(), key);
     if (check != null && !check.isCurrent().join()) {
       writes.evictInBackground(key);
     }
@@ -92,7 +92,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
       OutboxDeliveries.await();
     }
     beforeStore(put.writes(), put.key());
-    if (put.endsLoad()) {
+    if (put.tryHandleAsFill()) {
       return;
     }
     AdoptedCache cache = put.writes().cache();
@@ -100,10 +100,10 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       recorder.record(rows -> AdoptedRow.insert(rows, cache, key, put.value()));
     }
-    ValueCheck check = recorder.checkOfPut(cache.name(), cache.engine(), put.key());
+    StalenessCheck check = recorder.checkOfPut(cache.name(), cache.engine(), put.key());
     boolean fill = put.isFill();
     if (!fill) {
-      held.drop(key);
+      delayedPuts.drop(key);
       OwnPuts.add(cache, put.key(), put.value());
     }
     if (check == null && (fill || unfinished == null)) {
@@ -111,7 +111,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
     } else if (check != null && !background) {
       sendChecked(put, check);
     } else {
-      put.count();
+      put.countInStatistics();
       Supplier<CompletionStage<?>> send =
           check == null ? put::store : () -> storeChecked(put, check, fill);
       if (fill) {
@@ -123,12 +123,12 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
         put.enqueue(send);
       } else {
         put.enqueueEviction();
-        held.hold(key, unfinished, executor(put), () -> put.enqueue(send), () -> undo(put));
+        delayedPuts.hold(key, unfinished, executor(put), () -> put.enqueue(send), () -> undo(put));
       }
     }
   }
 
-  private static void sendChecked(AdoptedPut put, ValueCheck check) throws Throwable {
+  private static void sendChecked(AdoptedPut put, StalenessCheck check) throws Throwable {
     CompletableFuture<Boolean> due = check.beforePut();
     try {
       if (!put.isFill()) {
@@ -143,7 +143,8 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements Write
     }
   }
 
-  private static CompletionStage<?> storeChecked(AdoptedPut put, ValueCheck check, boolean fill) {
+  private static CompletionStage<?> storeChecked(
+      AdoptedPut put, StalenessCheck check, boolean fill) {
     CompletableFuture<Boolean> due = check.beforePut();
     return due.thenComposeAsync(
         current -> {

@@ -23,11 +23,16 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  *
  * @param label names it in warnings and meters, where a URL could reveal a password
  * @param url may contain a password, so it is only ever compared
- * @param home the schema in which its connections start
+ * @param defaultSchema the schema in which its connections start
  * @param schemas the schemas that have an outbox table; empty if the table's name includes a schema
  */
 record Database(
-    String label, DataSource source, String url, String user, String home, Set<String> schemas) {
+    String label,
+    DataSource source,
+    String url,
+    String user,
+    String defaultSchema,
+    Set<String> schemas) {
 
   /** Returns the data sources by label, with each routing data source replaced by its targets. */
   static Map<String, DataSource> targets(Map<String, DataSource> sources) {
@@ -127,7 +132,7 @@ record Database(
   String tableSchemaOf(Connection connection) throws SQLException {
     String schema = schemaOf(connection);
 
-    return schemas.contains(schema) ? schema : home;
+    return schemas.contains(schema) ? schema : defaultSchema;
   }
 
   /** Returns whether the table exists and is writable. It is not writable on a replica. */

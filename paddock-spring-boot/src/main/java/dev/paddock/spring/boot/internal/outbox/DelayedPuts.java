@@ -26,7 +26,7 @@ final class DelayedPuts {
     }
     Object token = new Object();
     held.put(key, token);
-    until.follow(
+    until.runAfterDeliveries(
         () -> {
           if (!token.equals(held.get(key))) {
             return;

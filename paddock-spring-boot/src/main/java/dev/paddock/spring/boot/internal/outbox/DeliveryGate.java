@@ -18,7 +18,7 @@ final class DeliveryGate {
   private final Map<Object, CompletableFuture<?>> running = new ConcurrentHashMap<>();
   private volatile boolean stopped;
 
-  CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
+  CompletableFuture<Integer> runUnlessStopped(Supplier<CompletableFuture<Integer>> batch) {
     if (stopped) {
       return CompletableFuture.completedFuture(0);
     }

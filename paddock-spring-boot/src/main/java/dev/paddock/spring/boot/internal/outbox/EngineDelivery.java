@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 /** Delivers rows through the engine of their caches. */
 final class EngineDelivery implements DeliveryRoute {
 
-  private final Changes changes;
+  private final ChangeTracker changes;
   private final @Nullable AdoptedStore adopted;
   private final @Nullable SpareDelivery spare;
-  private final @Nullable ScriptlessDelivery plain;
+  private final @Nullable ScriptlessDelivery scriptless;
   private final DeliveryGate gate;
 
   EngineDelivery(
-      Changes changes,
+      ChangeTracker changes,
       @Nullable AdoptedStore adopted,
       @Nullable SpareDelivery spare,
       DeliveryGate gate) {
@@ -33,7 +33,7 @@ final class EngineDelivery implements DeliveryRoute {
     this.changes = changes;
     this.adopted = adopted;
     this.spare = spare;
-    this.plain = adopted == null ? null : new ScriptlessDelivery(adopted);
+    this.scriptless = adopted == null ? null : new ScriptlessDelivery(adopted);
   }
 
   @Override
@@ -45,30 +45,30 @@ final class EngineDelivery implements DeliveryRoute {
   @Override
   public boolean spansShards(byte[] custom) {
     return adopted == null
-        || StoreWriters.of(adopted).anyCustom()
+        || StoreWriters.of(adopted).hasCustomWriter()
         || AdoptedRow.of(custom).range().isPattern();
   }
 
   @Override
   public CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
-    return plain == null ? byInvalidator : plain.generation(byInvalidator);
+    return scriptless == null ? byInvalidator : scriptless.generation(byInvalidator);
   }
 
   @Override
   public CompletionStage<?> send(Invalidation invalidation) {
-    return plain != null && plain.isNeeded()
-        ? plain.evict(invalidation.subject())
+    return scriptless != null && scriptless.isNeeded()
+        ? scriptless.evict(invalidation.subject())
         : invalidator().send(invalidation);
   }
 
   @Override
-  public CompletionStage<?> announce(
+  public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
     return changes.record(invalidation, custom, writer);
   }
 
   @Override
-  public CompletionStage<?> sendAnnounced(Invalidation invalidation) {
+  public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
     return changes.send(invalidation, () -> send(invalidation));
   }
 
@@ -81,19 +81,19 @@ final class EngineDelivery implements DeliveryRoute {
   }
 
   @Override
-  public byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
+  public byte @Nullable [] replacementPayload(Invalidation invalidation, byte @Nullable [] custom) {
     return adopted == null ? null : OwnPuts.payloadKeepingPuts(adopted, invalidation, custom);
   }
 
   @Override
-  public boolean hasRefilled() {
+  public boolean hasPutsAfterClear() {
     OutboxRows rows = OutboxRows.current();
     return rows != null && rows.puts.hasPutsAfterClear();
   }
 
   @Override
-  public CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
-    return gate.admit(batch);
+  public CompletableFuture<Integer> runUnlessStopped(Supplier<CompletableFuture<Integer>> batch) {
+    return gate.runUnlessStopped(batch);
   }
 
   @Override
@@ -103,6 +103,6 @@ final class EngineDelivery implements DeliveryRoute {
 
   @Override
   public DeliveryRoute forRelay() {
-    return spare != null && spare.takesOver() ? spare : this;
+    return spare != null && spare.activateIfNeeded() ? spare : this;
   }
 }

@@ -8,7 +8,7 @@ import dev.paddock.Cache;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
-import dev.paddock.spring.boot.internal.transaction.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
@@ -26,7 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
- * creates the checks for {@linkplain Changes late values}.
+ * creates the checks for {@linkplain ChangeTracker late values}.
  *
  * <p>A loaded value dates from the start of its snapshot or JPA session. The value of a put dates
  * from the start of its call, transaction or session, whichever came first.
@@ -43,13 +43,13 @@ final class JdbcRecorder implements OutboxRecorder {
 
   private final Relays relays;
   private final List<DataSource> sources;
-  private final Changes changes;
+  private final ChangeTracker changes;
   private final long startNanos = System.nanoTime();
 
   /** The names of the transactions that have already caused a warning, shared by all recorders. */
   private final Set<String> warned;
 
-  JdbcRecorder(Relays relays, List<DataSource> sources, Changes changes, Set<String> warned) {
+  JdbcRecorder(Relays relays, List<DataSource> sources, ChangeTracker changes, Set<String> warned) {
     this.relays = relays;
     this.sources = sources;
     this.changes = changes;
@@ -93,8 +93,12 @@ final class JdbcRecorder implements OutboxRecorder {
     boolean readOnly = false;
     String reason = UNBOUND;
     for (DataSource source :
-        sources.stream().map(JdbcRecorder::bound).filter(Objects::nonNull).distinct().toList()) {
-      OutboxRows rows = OutboxRows.owning(TransactionSynchronizationManager.getResource(source));
+        sources.stream()
+            .map(JdbcRecorder::findBoundSource)
+            .filter(Objects::nonNull)
+            .distinct()
+            .toList()) {
+      OutboxRows rows = OutboxRows.ownerOf(TransactionSynchronizationManager.getResource(source));
       if (rows == null) {
         readOnly = true;
         continue;
@@ -130,11 +134,13 @@ final class JdbcRecorder implements OutboxRecorder {
     }
   }
 
-  private static @Nullable DataSource bound(@Nullable DataSource source) {
+  private static @Nullable DataSource findBoundSource(@Nullable DataSource source) {
     if (source != null && TransactionSynchronizationManager.hasResource(source)) {
       return source;
     }
-    return source instanceof DelegatingDataSource proxy ? bound(proxy.getTargetDataSource()) : null;
+    return source instanceof DelegatingDataSource proxy
+        ? findBoundSource(proxy.getTargetDataSource())
+        : null;
   }
 
   @Override
@@ -143,19 +149,19 @@ final class JdbcRecorder implements OutboxRecorder {
   }
 
   @Override
-  public @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
+  public @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
     Long began = checksValues() ? TransactionStart.earliest(startNanos, true) : null;
     return began == null ? null : changes.check(name, engine, key, began, ChangeLog.NOBODY, true);
   }
 
   @Override
   @SuppressWarnings("deprecation") // The replacement of getId needs Java 19.
-  public @Nullable ValueCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
+  public @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     if (!checksValues()) {
       return null;
     }
     WriteIntent intent = WriteIntent.current();
-    OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.putting();
+    OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.ownerOfCurrentPut();
     Long began = TransactionStart.earliest(startNanos, intent == WriteIntent.FILL && call != null);
     if (call != null) {
       began = TransactionStart.earlier(began, call.startNanos);

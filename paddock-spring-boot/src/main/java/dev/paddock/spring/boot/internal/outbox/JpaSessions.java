@@ -28,7 +28,7 @@ final class JpaSessions {
   private JpaSessions() {}
 
   /** Tracks the sessions of a bean, if it is Spring's factory of an EntityManagerFactory. */
-  static void follow(Object bean) {
+  static void trackSessions(Object bean) {
     SpringInternals.onEntityManager(bean, session -> OPENED.put(session, System.nanoTime()));
   }
 

@@ -85,12 +85,12 @@ final class OutboxCall {
   private final @Nullable OutboxCall outer = CURRENT.get();
 
   /** Committed clears that are delivered together when the call ends. */
-  private final List<OutboxTransaction> postponed = new ArrayList<>();
+  private final List<OutboxTransaction> postponedClears = new ArrayList<>();
 
   private @Nullable Refill refill;
 
   private boolean sawCommit;
-  private boolean entered;
+  private boolean capturingResult;
   private boolean hasResult;
   private @Nullable Object result;
   private boolean lackedKey;
@@ -115,7 +115,7 @@ final class OutboxCall {
       } else if (frame.evictsOrPuts()) {
         OutboxRows.onChange();
       }
-      OutboxDeliveries.start(frame.postponed);
+      OutboxDeliveries.start(frame.postponedClears);
       if (frame.refill != null) {
         frame.refill.finish();
       }
@@ -128,7 +128,7 @@ final class OutboxCall {
   }
 
   /** Returns whether this thread is inside a method that evicts or puts. */
-  static boolean isChanging() {
+  static boolean isInsideEvictOrPut() {
     OutboxCall frame = CURRENT.get();
     while (frame != null && !frame.evictsOrPuts()) {
       frame = frame.outer;
@@ -176,7 +176,7 @@ final class OutboxCall {
   }
 
   /** Returns the call whose result this thread is putting, even if that call has returned. */
-  static @Nullable OutboxCall putting() {
+  static @Nullable OutboxCall ownerOfCurrentPut() {
     OutboxCall updating = UPDATING.get();
     return updating != null ? updating : CURRENT.get();
   }
@@ -222,16 +222,16 @@ final class OutboxCall {
   /** Runs inside the transaction interceptor, to capture the result before the commit. */
   static @Nullable Object captureResult(MethodInvocation invocation) throws Throwable {
     OutboxCall frame = CURRENT.get();
-    if (frame == null || frame.entered || !frame.call.isCallOf(invocation)) {
+    if (frame == null || frame.capturingResult || !frame.call.isCallOf(invocation)) {
       return invocation.proceed();
     }
-    frame.entered = true;
+    frame.capturingResult = true;
     try {
       frame.result = invocation.proceed();
       frame.hasResult = frame.isBlocking();
       return frame.result;
     } finally {
-      frame.entered = false;
+      frame.capturingResult = false;
     }
   }
 
@@ -250,15 +250,15 @@ final class OutboxCall {
   }
 
   private void postpone(OutboxTransaction committed) {
-    postponed.add(committed);
-    if (postponed.size() >= MAX_POSTPONED) {
+    postponedClears.add(committed);
+    if (postponedClears.size() >= MAX_POSTPONED) {
       deliverPostponed();
     }
   }
 
   private void deliverPostponed() {
-    OutboxDeliveries.start(postponed);
-    postponed.clear();
+    OutboxDeliveries.start(postponedClears);
+    postponedClears.clear();
   }
 
   private void recordOperations(OutboxRows rows, boolean postponeClears) {
@@ -268,7 +268,7 @@ final class OutboxCall {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
         rows.recordsEarlierEviction = evict.isBeforeInvocation();
-        rows.repeatsClearOf = postponeClears && clearsFirst(operation) ? refill() : null;
+        rows.refillRepeatingClear = postponeClears && clearsFirst(operation) ? refill() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
             rows.postpone(recording, this::postpone);
@@ -277,7 +277,7 @@ final class OutboxCall {
           }
         } finally {
           rows.recordsEarlierEviction = false;
-          rows.repeatsClearOf = null;
+          rows.refillRepeatingClear = null;
         }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);

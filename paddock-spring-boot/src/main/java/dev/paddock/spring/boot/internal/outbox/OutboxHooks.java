@@ -58,7 +58,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       }
     }
     listenTo(bean);
-    JpaSessions.follow(bean);
+    JpaSessions.trackSessions(bean);
     return bean;
   }
 

@@ -45,7 +45,7 @@ final class OutboxRows extends OncePerTransaction {
   boolean recordsEarlierEviction;
 
   /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
-  @Nullable Refill repeatsClearOf;
+  @Nullable Refill refillRepeatingClear;
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
   private final List<Postponed> postponed = new ArrayList<>();
@@ -70,7 +70,7 @@ final class OutboxRows extends OncePerTransaction {
   private boolean delivering;
 
   /** Whether the transaction has begun to change cached data, which it may then read back. */
-  private boolean changing;
+  private boolean hasChangedCaches;
 
   /** Whether an inner transaction has committed rows while this one was suspended. */
   private boolean innerCommitSeen;
@@ -94,13 +94,13 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /** Returns this thread's transaction if it is starting the delivery of its own rows. */
-  static @Nullable OutboxRows delivering() {
+  static @Nullable OutboxRows currentIfDelivering() {
     OutboxRows rows = active();
     return rows != null && rows.delivering ? rows : null;
   }
 
   /** Returns this thread's transaction and those that it has suspended, innermost first. */
-  static List<OutboxRows> open() {
+  static List<OutboxRows> activeAndSuspended() {
     List<OutboxRows> open = new ArrayList<>(1);
     OutboxRows active = active();
     if (active != null) {
@@ -114,7 +114,7 @@ final class OutboxRows extends OncePerTransaction {
 
   /** Returns the open transactions in which this thread can read and write now. */
   static List<OutboxRows> reachable() {
-    List<OutboxRows> open = open();
+    List<OutboxRows> open = activeAndSuspended();
     open.removeIf(each -> !each.isReachable());
     return open;
   }
@@ -134,7 +134,7 @@ final class OutboxRows extends OncePerTransaction {
    * As {@link #current}, for the transaction that will commit a bound resource. A transaction on
    * another database suspends the enclosing one's callbacks, but leaves its connection bound.
    */
-  static @Nullable OutboxRows owning(@Nullable Object resource) {
+  static @Nullable OutboxRows ownerOf(@Nullable Object resource) {
     OutboxRows owner = null;
     for (OutboxRows each = SUSPENDED.get(); each != null && resource != null; each = each.outer) {
       if (requireNonNull(each.resourcesAtSuspension).contains(resource)) {
@@ -176,13 +176,13 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   static void onChange() {
-    reachable().forEach(rows -> rows.changing = true);
+    reachable().forEach(rows -> rows.hasChangedCaches = true);
   }
 
   /** Implements {@link OutboxRecorder#onRollback}. */
   static void onRollback(Runnable step) {
     for (OutboxRows rows : reachable()) {
-      if (rows.ifWritable() != null && (rows.changing || OutboxCall.isChanging())) {
+      if (rows.ifWritable() != null && (rows.hasChangedCaches || OutboxCall.isInsideEvictOrPut())) {
         rows.rollbackSteps.add(step);
       }
     }

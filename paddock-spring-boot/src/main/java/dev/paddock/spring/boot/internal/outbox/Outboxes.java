@@ -75,7 +75,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final String application;
   private final Relays.Tables tables;
   private final List<PaddockListener> listeners;
-  private final Map<String, Outbox> open = new ConcurrentHashMap<>();
+  private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
   private final List<AdoptedStore> replaced = new CopyOnWriteArrayList<>();
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
@@ -160,7 +160,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
               beans.registerDependentBean(name, BEAN_NAME);
               protection.adoption().adopt(manager);
             });
-    ownManagers().forEach(own -> own.recordIn(open(application, own.paddock(), null, null)));
+    ownManagers().forEach(own -> own.useOutbox(open(application, own.paddock(), null, null)));
     protection.adoption().forEveryStore(this::opener);
     Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
     for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
@@ -173,7 +173,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
                 + ", the outbox covers no puts, and only evictions that run inside a transaction.");
       }
     }
-    if (open.isEmpty()) {
+    if (openOutboxes.isEmpty()) {
       log.warn("paddock.outbox.enabled is set, but no cache manager is adopted or Paddock's own.");
     }
   }
@@ -191,17 +191,17 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private void open(String name, AdoptedStore store) {
     StoreWriters writers = StoreWriters.of(store);
-    SpareDelivery spare = SpareRoute.exists(store.factory()) ? new SpareDelivery(store) : null;
-    takeOver(name, store);
+    SpareDelivery spare = SpareRoute.isSupported(store.factory()) ? new SpareDelivery(store) : null;
+    closeReplacedOutbox(name, store);
     writers.decorate(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
-    if (writers.anyCustom()) {
+    if (writers.hasCustomWriter()) {
       log.warn(
           "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
     }
   }
 
   /** Closes the outbox of a connection factory that the application has replaced at runtime. */
-  private void takeOver(String name, AdoptedStore store) {
+  private void closeReplacedOutbox(String name, AdoptedStore store) {
     Group earlier = groups.get(name);
     AdoptedStore old = earlier == null ? null : earlier.store;
     if (earlier != null
@@ -243,8 +243,9 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
       throw invalid(
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
-    Changes changes =
-        new Changes(paddock, adopted == null ? null : new KeyDeleter(adopted, adopted.route()));
+    ChangeTracker changes =
+        new ChangeTracker(
+            paddock, adopted == null ? null : new KeyDeleter(adopted, adopted.route()));
     EngineDelivery route = new EngineDelivery(changes, adopted, spare, gate);
     Relays relays =
         new Relays(
@@ -276,18 +277,19 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private Outbox register(String name, Outbox outbox) {
-    open.put(name, outbox);
+    openOutboxes.put(name, outbox);
     if (closed) {
       outbox.close();
     }
-    SpringMeters.monitor(listeners, name, () -> open.getOrDefault(name, outbox).state());
+    SpringMeters.monitor(listeners, name, () -> openOutboxes.getOrDefault(name, outbox).state());
     return outbox;
   }
 
   public static Map<String, OutboxState> states(ConfigurableListableBeanFactory beans) {
     Map<String, OutboxState> states = new TreeMap<>();
     Beans.existing(beans, Outboxes.class)
-        .forEach(each -> each.open.forEach((name, outbox) -> states.put(name, outbox.state())));
+        .forEach(
+            each -> each.openOutboxes.forEach((name, outbox) -> states.put(name, outbox.state())));
     return states;
   }
 
@@ -318,8 +320,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   public void destroy() {
     closed = true;
     groups.values().forEach(Group::close);
-    List<Outbox> all = List.copyOf(open.values());
-    open.clear();
+    List<Outbox> all = List.copyOf(openOutboxes.values());
+    openOutboxes.clear();
     all.forEach(Outbox::close);
   }
 }

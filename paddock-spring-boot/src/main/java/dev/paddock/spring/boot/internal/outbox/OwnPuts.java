@@ -61,7 +61,7 @@ final class OwnPuts {
     }
     boolean earlier = current != null && current.recordsEarlierEviction;
     List<OwnPuts> owners = earlier ? new ArrayList<>() : Refill.putsOfThisThread();
-    OutboxRows.open().stream()
+    OutboxRows.activeAndSuspended().stream()
         .filter(rows -> !rows.recordsEarlierEviction)
         .forEach(rows -> owners.add(rows.puts));
     for (OwnPuts puts : owners) {
@@ -84,7 +84,7 @@ final class OwnPuts {
   /** Returns a payload that keeps the transaction's own puts, or null if the row covers none. */
   static byte @Nullable [] payloadKeepingPuts(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
-    OutboxRows rows = OutboxRows.delivering();
+    OutboxRows rows = OutboxRows.currentIfDelivering();
     AdoptedCache cache = rows == null ? null : store.cache(invalidation.cache());
     Map<KeyRange, byte[]> own =
         rows == null || cache == null ? null : rows.puts.digests.get(cache.engine());

@@ -65,13 +65,13 @@ final class Relays {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
-  private final Map<List<Object>, Outbox> relayed = new ConcurrentHashMap<>();
+  private final Map<List<Object>, Outbox> relayedTables = new ConcurrentHashMap<>();
   private final Set<List<Object>> unwritable = ConcurrentHashMap.newKeySet();
-  private final Set<Location> refusingRows = ConcurrentHashMap.newKeySet();
+  private final Set<Location> locationsRejectingInserts = ConcurrentHashMap.newKeySet();
   private final Set<Location> writtenLocations = ConcurrentHashMap.newKeySet();
   private final Set<Object> reported = ConcurrentHashMap.newKeySet();
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
-  private volatile @Nullable Outbox first;
+  private volatile @Nullable Outbox firstOutbox;
 
   /** An outbox that inserts by the unqualified table name, or null if there is none. */
   private volatile @Nullable Outbox unqualifiedOutbox;
@@ -92,13 +92,13 @@ final class Relays {
   void start() {
     Map<String, DataSource> targets = Database.targets(tables.sources);
     if (targets.size() == 1 && tables.schemas.isEmpty()) {
-      first = opener.open(targets.values().iterator().next(), tables.table, null);
-      unqualifiedOutbox = first;
+      firstOutbox = opener.open(targets.values().iterator().next(), tables.table, null);
+      unqualifiedOutbox = firstOutbox;
     }
     discoverTables();
-    if (first == null) {
+    if (firstOutbox == null) {
       // Opening is expected to throw an exception that says what is missing.
-      first = opener.open(targets.values().iterator().next(), tables.table, null);
+      firstOutbox = opener.open(targets.values().iterator().next(), tables.table, null);
     }
     scheduleDiscovery();
   }
@@ -119,12 +119,12 @@ final class Relays {
     if (writtenLocations.size() < 2 * MAX_TABLES && writtenLocations.add(location)) {
       inBackground(() -> onUnknownLocation(location));
     }
-    if (refusingRows.contains(location)) {
+    if (locationsRejectingInserts.contains(location)) {
       return null;
     }
     // An unqualified table name inserts into the connection's own schema.
     Outbox unqualified = unqualifiedOutbox;
-    return unqualified != null ? unqualified : requireNonNull(first);
+    return unqualified != null ? unqualified : requireNonNull(firstOutbox);
   }
 
   /** Finds a connection's table. It queries the user and schema only if the URL is ambiguous. */
@@ -135,8 +135,9 @@ final class Relays {
         sameUrl.stream().filter(each -> each.user().equals(user)).findAny().orElse(sameUrl.get(0));
     boolean several =
         sameUrl.size() > 1
-            || database.schemas().stream().anyMatch(each -> !each.equals(database.home()));
-    return new Location(database, several ? database.tableSchemaOf(connection) : database.home());
+            || database.schemas().stream().anyMatch(each -> !each.equals(database.defaultSchema()));
+    return new Location(
+        database, several ? database.tableSchemaOf(connection) : database.defaultSchema());
   }
 
   private void onUnknownLocation(Location written) {
@@ -218,17 +219,18 @@ final class Relays {
   }
 
   private void discoverTables(Database database, boolean alone) throws SQLException {
-    Location home = new Location(database, database.home());
-    Outbox opened = first;
+    Location home = new Location(database, database.defaultSchema());
+    Outbox opened = firstOutbox;
     if (alone && opened != null && outboxes.isEmpty()) {
       outboxes.put(home, opened);
-      relayed.put(List.of(database.source(), home), opened);
+      relayedTables.put(List.of(database.source(), home), opened);
     }
     databases.put(database.source(), database);
     open(database, home, tables.table, database.label());
     for (String schema : database.schemas()) {
       Location location = new Location(database, schema);
-      if (location.equals(home) || relayed.containsKey(List.of(database.source(), location))) {
+      if (location.equals(home)
+          || relayedTables.containsKey(List.of(database.source(), location))) {
         continue;
       }
       String label = database.label() + "." + schema;
@@ -253,7 +255,7 @@ final class Relays {
                   + ". After a restart its rows have none until the next write there, unless paddock.outbox.schemas lists it.");
         }
       } else if (!reported.contains(location)
-          && !isHome(database, schema)
+          && !isDefaultSchema(database, schema)
           && database.hasRows(table, name)) {
         warnOnce(
             location,
@@ -264,9 +266,9 @@ final class Relays {
     }
   }
 
-  private boolean isHome(Database database, String schema) {
+  private boolean isDefaultSchema(Database database, String schema) {
     return databases.values().stream()
-        .anyMatch(each -> each.mayEqual(database) && each.home().equals(schema));
+        .anyMatch(each -> each.mayEqual(database) && each.defaultSchema().equals(schema));
   }
 
   /**
@@ -277,21 +279,21 @@ final class Relays {
       throws SQLException {
     boolean written = writtenLocations.contains(location);
     List<Object> id = List.of(database.source(), location);
-    if (relayed.containsKey(id) || (unwritable.contains(id) && !written)) {
+    if (relayedTables.containsKey(id) || (unwritable.contains(id) && !written)) {
       return;
     }
-    if (relayed.size() < MAX_TABLES && database.canWrite(table)) {
-      Outbox outbox = opener.open(database.source(), table, first == null ? null : label);
-      relayed.put(id, outbox);
+    if (relayedTables.size() < MAX_TABLES && database.canWrite(table)) {
+      Outbox outbox = opener.open(database.source(), table, firstOutbox == null ? null : label);
+      relayedTables.put(id, outbox);
       outboxes.putIfAbsent(location, outbox);
-      first = first == null ? outbox : first;
+      firstOutbox = firstOutbox == null ? outbox : firstOutbox;
       unqualifiedOutbox =
           unqualifiedOutbox == null && table.equals(tables.table) ? outbox : unqualifiedOutbox;
       return;
     }
     unwritable.add(id);
     if (!database.canInsert(table)) {
-      refusingRows.add(location);
+      locationsRejectingInserts.add(location);
       if (database.schemas().isEmpty() && !database.canRead(table)) {
         warnOnce(
             List.of(location, table),
@@ -299,7 +301,7 @@ final class Relays {
       }
       return;
     }
-    refusingRows.remove(location);
+    locationsRejectingInserts.remove(location);
     if (written) {
       warnOnce(
           List.of(location),
@@ -323,8 +325,8 @@ final class Relays {
   void handOver() {
     replaced = true;
     close();
-    relayed.values().forEach(Outbox::close);
-    requireNonNull(first).close();
+    relayedTables.values().forEach(Outbox::close);
+    requireNonNull(firstOutbox).close();
   }
 
   void close() {

@@ -41,7 +41,7 @@ final class SpareDelivery implements DeliveryRoute {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration CONNECT_WAIT = Duration.ofSeconds(2);
 
-  private record Spare(SpareRoute connection, Paddock engine, Changes changes, Probe probe) {}
+  private record Spare(SpareRoute connection, Paddock engine, ChangeTracker changes, Probe probe) {}
 
   /** Checks whether a route responds, with at most one command in flight. */
   private static final class Probe {
@@ -81,7 +81,7 @@ final class SpareDelivery implements DeliveryRoute {
   private final Probe applicationProbe;
   private volatile @Nullable Spare spare;
   private volatile boolean closed;
-  private long triedNanos = System.nanoTime() - PROBE_TIMEOUT.toNanos();
+  private long lastConnectAttemptNanos = System.nanoTime() - PROBE_TIMEOUT.toNanos();
 
   SpareDelivery(AdoptedStore store) {
     this.store = store;
@@ -92,19 +92,23 @@ final class SpareDelivery implements DeliveryRoute {
    * Returns whether the relay should use the spare connection, which it opens, replaces or closes
    * as needed. May block for a few seconds.
    */
-  boolean takesOver() {
+  boolean activateIfNeeded() {
     if (lock.tryLock()) {
       try {
         // A custom writer uses the application's connection, so generations must come from there.
         boolean needed =
-            !closed && !StoreWriters.of(store).anyCustom() && applicationProbe.isUnresponsive();
+            !closed
+                && !StoreWriters.of(store).hasCustomWriter()
+                && applicationProbe.isUnresponsive();
         Spare open = spare;
         if (open != null && (!needed || open.probe.isUnresponsive())) {
           disconnect();
         }
-        if (needed && spare == null && System.nanoTime() - triedNanos >= PROBE_TIMEOUT.toNanos()) {
+        if (needed
+            && spare == null
+            && System.nanoTime() - lastConnectAttemptNanos >= PROBE_TIMEOUT.toNanos()) {
           spare = connect();
-          triedNanos = System.nanoTime();
+          lastConnectAttemptNanos = System.nanoTime();
         }
       } finally {
         lock.unlock();
@@ -134,7 +138,7 @@ final class SpareDelivery implements DeliveryRoute {
       return new Spare(
           connection,
           engine,
-          new Changes(engine, new KeyDeleter(store, connection.route())),
+          new ChangeTracker(engine, new KeyDeleter(store, connection.route())),
           new Probe(connection.route()));
     } catch (StoreException e) {
       // No need to log this, because the relay logs its failed deliveries.
@@ -171,13 +175,13 @@ final class SpareDelivery implements DeliveryRoute {
   }
 
   @Override
-  public CompletionStage<?> announce(
+  public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
     return spare().changes.record(invalidation, custom, writer);
   }
 
   @Override
-  public CompletionStage<?> sendAnnounced(Invalidation invalidation) {
+  public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
     return spare().changes.send(invalidation, () -> send(invalidation));
   }
 

@@ -17,13 +17,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Records when a transaction began, which bounds the age of the data that it can see. */
 final class TransactionStart {
   /** When this thread's last transaction ended. */
-  private static final ThreadLocal<@Nullable Long> ENDED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Long> LAST_END_NANOS = new ThreadLocal<>();
 
   /**
    * The start time. A transaction manager that is not a bean reports none, so the default is the
    * end of this thread's previous transaction.
    */
-  private @Nullable Long nanos = ENDED.get();
+  private @Nullable Long nanos = LAST_END_NANOS.get();
 
   /** Caches whether each connection is at READ COMMITTED, because asking may cost a round trip. */
   private final Map<ConnectionHolder, Boolean> readsCommitted = new HashMap<>();
@@ -33,7 +33,7 @@ final class TransactionStart {
   }
 
   static void onEnd() {
-    ENDED.set(System.nanoTime());
+    LAST_END_NANOS.set(System.nanoTime());
   }
 
   /**

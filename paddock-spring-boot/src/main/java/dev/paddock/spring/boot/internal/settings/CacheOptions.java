@@ -249,7 +249,7 @@ public final class CacheOptions {
   }
 
   /** Sets the options with the given property names, ignoring {@code paddock.defaults}. */
-  public static void applyOwn(
+  public static void applyPerCache(
       String cache,
       PaddockProperties properties,
       CacheBuilder<Object, Object> builder,
@@ -314,12 +314,12 @@ public final class CacheOptions {
   /** Returns a cache's value of a property, falling back to {@code paddock.defaults}. */
   public static <T> Optional<T> get(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
-    return own(cache, properties, setting)
+    return getPerCache(cache, properties, setting)
         .or(() -> Optional.ofNullable(setting.apply(properties.getDefaults())));
   }
 
   /** Returns a cache's value of a property, ignoring {@code paddock.defaults}. */
-  public static <T> Optional<T> own(
+  public static <T> Optional<T> getPerCache(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
     return variable(cache, properties, setting)
         .map(Variable::settings)
@@ -355,7 +355,7 @@ public final class CacheOptions {
       PaddockProperties properties,
       String name,
       Function<CacheSettings, @Nullable T> setting) {
-    boolean own = own(cache, properties, setting).isPresent();
+    boolean own = getPerCache(cache, properties, setting).isPresent();
     return variable(cache, properties, setting)
         .map(Variable::name)
         .orElse(own ? property(cache, name) : "paddock.defaults." + name);
@@ -384,7 +384,7 @@ public final class CacheOptions {
       NamedSettings.variables(properties).remove(variable.get());
     } else if (NamedSettings.of(properties).refreshed) {
       CacheSettings holder =
-          own(cache, properties, setting).isPresent()
+          getPerCache(cache, properties, setting).isPresent()
               ? requireNonNull(properties.getCaches().get(cache))
               : properties.getDefaults();
       new BeanWrapperImpl(holder)
@@ -406,7 +406,7 @@ public final class CacheOptions {
   }
 
   /** Returns the property or environment variable for an option, or null if there is none. */
-  static @Nullable String target(String cache, PaddockProperties properties, String name) {
+  static @Nullable String propertyToSet(String cache, PaddockProperties properties, String name) {
     Function<CacheSettings, ? extends @Nullable Object> setting =
         switch (name) {
           case "schema-version" -> CacheSettings::getSchemaVersion;
@@ -464,7 +464,8 @@ public final class CacheOptions {
         CacheBuilder<Object, Object> builder,
         boolean ownOnly) {
       T chosen =
-          (ownOnly ? own(cache, properties, value) : get(cache, properties, value)).orElse(null);
+          (ownOnly ? getPerCache(cache, properties, value) : get(cache, properties, value))
+              .orElse(null);
       if (chosen == null) {
         return;
       }

@@ -44,7 +44,7 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
   @Override
   public void afterSingletonsInstantiated() {
     if (!Binder.get(environment).bind("paddock.enabled", Boolean.class).orElseGet(() -> true)) {
-      List<String> losses = losses();
+      List<String> losses = lostFeatures();
       if (!losses.isEmpty()) {
         log.warn(
             "paddock.enabled=false switches off more than stampede protection:\n  "
@@ -58,7 +58,7 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
     }
   }
 
-  private List<String> losses() {
+  private List<String> lostFeatures() {
     List<String> losses = new ArrayList<>();
     Set<String> leased = leasedMethods();
     if (!leased.isEmpty()) {

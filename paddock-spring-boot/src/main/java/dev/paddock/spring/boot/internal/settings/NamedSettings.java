@@ -26,7 +26,7 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   public record Variable(String name, String cache, CacheSettings settings) {}
 
   final transient List<Variable> variables = new CopyOnWriteArrayList<>();
-  transient boolean resolved;
+  transient boolean variablesRead;
 
   /** Whether a Spring Cloud refresh has rebound the properties, which may then be invalid. */
   transient volatile boolean refreshed;

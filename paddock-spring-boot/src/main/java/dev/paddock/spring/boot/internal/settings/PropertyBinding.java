@@ -225,7 +225,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
      * instance first, which would duplicate it.
      */
     private void warn(String warning) {
-      if (properties != null && NamedSettings.of(properties).resolved && warnings.add(warning)) {
+      if (properties != null
+          && NamedSettings.of(properties).variablesRead
+          && warnings.add(warning)) {
         log.accept(warning);
       }
     }
@@ -268,7 +270,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         NamedSettings caches = NamedSettings.of(properties);
         properties = null;
         if (!boundBefore.getAndSet(true)) {
-          caches.resolved = true;
+          caches.variablesRead = true;
           readVariables(caches, context.getSources());
           warnings.forEach(log);
         }

@@ -64,7 +64,7 @@ public class PropertyWording extends Wording {
   }
 
   private @Nullable String property(String name, String term) {
-    String target = CacheOptions.target(cache.get(), properties, name);
+    String target = CacheOptions.propertyToSet(cache.get(), properties, name);
     if (target == null) {
       return term;
     }
@@ -72,13 +72,13 @@ public class PropertyWording extends Wording {
   }
 
   @Override
-  public String outage() {
-    return super.outage()
+  public String outageDescription() {
+    return super.outageDescription()
         + " Calls run their method, and its result is not stored in Redis."
-        + failedWrites(" Puts and evictions fail, and go to the CacheErrorHandler.");
+        + ifFailedWritesThrow(" Puts and evictions fail, and go to the CacheErrorHandler.");
   }
 
-  protected final String failedWrites(String text) {
+  protected final String ifFailedWritesThrow(String text) {
     return CacheOptions.get(cache.get(), properties, CacheSettings::getReturnWhenQueued)
             .orElse(false)
         ? ""

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /** Deletes a cache-aside's keys and lease records through its template's connection factory. */
 class TemplateDeleter extends KeyDeleter {
   private final boolean direct;
-  private final List<byte[]> collected = new ArrayList<>();
+  private final List<byte[]> batchedKeys = new ArrayList<>();
   private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
-  private volatile @Nullable Thread collector;
+  private volatile @Nullable Thread batchingThread;
 
   TemplateDeleter(AdoptedStore store, boolean direct) {
     super(store, store.route());
@@ -38,13 +38,13 @@ class TemplateDeleter extends KeyDeleter {
    * command, each DEL is retried separately.
    */
   CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
-    collector = Thread.currentThread();
+    batchingThread = Thread.currentThread();
     try {
       return writes.apply(this);
     } finally {
-      collector = null;
-      if (!collected.isEmpty()) {
-        super.del(collected.toArray(byte[][]::new))
+      batchingThread = null;
+      if (!batchedKeys.isEmpty()) {
+        super.del(batchedKeys.toArray(byte[][]::new))
             .whenComplete(
                 (reply, failure) -> {
                   if (failure == null) {
@@ -53,7 +53,7 @@ class TemplateDeleter extends KeyDeleter {
                     sent.completeExceptionally(failure);
                   }
                 });
-        collected.clear();
+        batchedKeys.clear();
       }
     }
   }
@@ -61,13 +61,13 @@ class TemplateDeleter extends KeyDeleter {
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
     // A cluster client may split a joint command by key, and delete a value before its lease.
-    boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().joinsSlots());
-    if (alone || !Thread.currentThread().equals(collector)) {
+    boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().isCrossSlotAtomic());
+    if (alone || !Thread.currentThread().equals(batchingThread)) {
       return super.del(keys);
     }
-    collected.addAll(List.of(keys));
+    batchedKeys.addAll(List.of(keys));
     // The combined command may be refused where a single one is not, as with CROSSSLOT.
-    return orIfRefused(sent, refusal -> super.del(keys));
+    return fallBackOnErrorReply(sent, refusal -> super.del(keys));
   }
 
   @Override
@@ -77,7 +77,7 @@ class TemplateDeleter extends KeyDeleter {
         new Sweep() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
-            return sweep.beginBatch(KeyWriter.withoutOwn(found));
+            return sweep.beginBatch(KeyWriter.withoutPaddockKeys(found));
           }
 
           @Override
@@ -90,8 +90,8 @@ class TemplateDeleter extends KeyDeleter {
   /** Uses KEYS if SCAN is refused, as it is by Jedis on a cluster. */
   @Override
   protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
-    return orIfRefused(
-        FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH, sweep, count -> {}),
+    return fallBackOnErrorReply(
+        FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {}),
         refusal -> FactoryDeleter.sweep(route, pattern, 0, sweep, count -> {}));
   }
 }

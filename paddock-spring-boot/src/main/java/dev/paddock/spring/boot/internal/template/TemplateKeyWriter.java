@@ -64,7 +64,7 @@ record TemplateKeyWriter<K, V>(
   }
 
   @Override
-  public CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+  public CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {
     return revoker().deleter().joined(writes);
   }
 
@@ -75,15 +75,15 @@ record TemplateKeyWriter<K, V>(
   @Override
   public void revokeInBackground(List<KeyRange> ranges) {
     if (CacheTransaction.mayWrite()) {
-      CacheTransaction.begin().onAsideChange();
+      CacheTransaction.getOrRegister().onAsideChange();
     }
-    CommitRevocations.inBackground(revoker(), ranges);
+    CommitRevocations.revokeInBackground(revoker(), ranges);
   }
 
   @Override
   public boolean revokeWithoutReplay(List<KeyRange> ranges, boolean revokes) {
     if (CacheTransaction.mayWrite()) {
-      CacheTransaction.begin().onAsideChange();
+      CacheTransaction.getOrRegister().onAsideChange();
       ranges.forEach(range -> CommitRevocations.add(revoker(), range));
     }
     Object holder = holder(template);
@@ -107,7 +107,7 @@ record TemplateKeyWriter<K, V>(
           return deferred;
         };
     if (holder == null || !Boolean.TRUE.equals(template.execute(isDeferred, true))) {
-      revoker().fence(ranges).settled().join();
+      revoker().revokeLeases(ranges).settled().join();
     }
     return true;
   }

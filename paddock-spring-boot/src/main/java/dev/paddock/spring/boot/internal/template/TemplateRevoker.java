@@ -39,13 +39,13 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
   }
 
   @Override
-  public Pending fence(Collection<KeyRange> keys) {
-    return cache.writes().fence(keys, deleter(), OpenLoad.grants());
+  public Pending revokeLeases(Collection<KeyRange> keys) {
+    return cache.writes().revokeLeases(keys, deleter(), OpenLoad.grants());
   }
 
   /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
   void revokeMatching(KeyRange pattern) {
-    Pending fence = fence(List.of(pattern));
+    Pending fence = revokeLeases(List.of(pattern));
     Duration pingTimeout = store.commandTimeout().dividedBy(2);
     while (!fence.isDone() && !store.isClosed() && store.route().answersWithin(pingTimeout)) {
       fence.settled().join();
@@ -55,7 +55,7 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
   /** Revokes leases without waiting, if possible in the caller's pipeline ahead of its write. */
   void revokeInPipeline(List<KeyRange> keys, RedisConnection connection) {
     if (!direct || connection.isQueueing() || !Pipelines.areSupported(store.factory())) {
-      fence(keys);
+      revokeLeases(keys);
       return;
     }
     Deleter pipelined =
@@ -69,6 +69,6 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
             return completedFuture(true);
           }
         };
-    cache.writes().fence(keys, pipelined, OpenLoad.grants());
+    cache.writes().revokeLeases(keys, pipelined, OpenLoad.grants());
   }
 }

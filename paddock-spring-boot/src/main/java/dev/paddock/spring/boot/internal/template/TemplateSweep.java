@@ -46,7 +46,7 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
   private void sweep(RedisConnection lister, RedisConnection deleter) {
     Iterator<byte[]> keys;
     try {
-      keys = FactoryDeleter.list(lister, pattern.get(), FactoryDeleter.BATCH);
+      keys = FactoryDeleter.list(lister, pattern.get(), FactoryDeleter.BATCH_SIZE);
     } catch (DataAccessException e) {
       if (FactoryRoute.isOutage(e)) {
         throw e;
@@ -60,7 +60,7 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
         new Sweep() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
-            return KeyWriter.withoutOwn(found);
+            return KeyWriter.withoutPaddockKeys(found);
           }
         });
   }

@@ -73,7 +73,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   }
 
   /** Returns the instance for this thread's transaction, and registers one if necessary. */
-  public static CacheTransaction begin() {
+  public static CacheTransaction getOrRegister() {
     CacheTransaction found = current();
     if (found == null) {
       found = new CacheTransaction();
@@ -95,7 +95,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
    */
   public static void onRollback(Object key, Runnable step) {
     if (mayWrite()) {
-      begin().rollbackSteps.put(key, step);
+      getOrRegister().rollbackSteps.put(key, step);
     }
   }
 
@@ -163,7 +163,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   @Override
   public void afterCommit() {
     suspend();
-    revocations.run();
+    revocations.revokeAndWait();
     run();
   }
 
@@ -173,7 +173,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     // Run the writes that other afterCommit callbacks have added.
     if (status == STATUS_COMMITTED) {
       if (changedAsides) {
-        revocations.run();
+        revocations.revokeAndWait();
       }
       run();
     } else {

@@ -25,7 +25,7 @@ public final class CallLocal<V> {
    * Runs a task with the given value, and then restores the previous one. It also restores the
    * {@link WriteIntent}, which is reset by a transaction that ends inside the task.
    */
-  public <T extends @Nullable Object> T during(@Nullable V value, Supplier<T> task) {
+  public <T extends @Nullable Object> T callWith(@Nullable V value, Supplier<T> task) {
     V outer = current.get();
     WriteIntent intent = WriteIntent.current();
     current.set(value);
@@ -37,7 +37,7 @@ public final class CallLocal<V> {
     }
   }
 
-  /** Works like {@link #during}, but saves stack frames. Run the result to restore the value. */
+  /** Works like {@link #callWith}, but saves stack frames. Run the result to restore the value. */
   public Runnable enter(@Nullable V value) {
     V outer = current.get();
     WriteIntent intent = WriteIntent.current();
@@ -49,7 +49,7 @@ public final class CallLocal<V> {
   }
 
   public void run(V value, Runnable task) {
-    during(
+    callWith(
         value,
         () -> {
           task.run();

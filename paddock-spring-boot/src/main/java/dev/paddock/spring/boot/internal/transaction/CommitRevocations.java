@@ -28,11 +28,11 @@ public final class CommitRevocations {
   /** A cache whose leases can be revoked. */
   public interface Target {
     /** Starts revoking leases. Returns null if the commit must not wait for that. */
-    @Nullable Pending fence(Collection<KeyRange> ranges);
+    @Nullable Pending revokeLeases(Collection<KeyRange> ranges);
 
     /** Revokes without blocking. The result completes when later writes cannot be affected. */
-    default CompletableFuture<?> start(Collection<KeyRange> ranges) {
-      fence(ranges);
+    default CompletableFuture<?> revokeLeasesAsync(Collection<KeyRange> ranges) {
+      revokeLeases(ranges);
       return CompletableFuture.completedFuture(true);
     }
 
@@ -42,8 +42,8 @@ public final class CommitRevocations {
 
   private record BackgroundTarget(Target cache) implements Target {
     @Override
-    public @Nullable Pending fence(Collection<KeyRange> ranges) {
-      cache.fence(ranges);
+    public @Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
+      cache.revokeLeases(ranges);
       return null;
     }
   }
@@ -65,16 +65,18 @@ public final class CommitRevocations {
   }
 
   /** Revokes leases now and again at the commit, without waiting either time. */
-  public static void inBackground(Target cache, List<KeyRange> ranges) {
+  public static void revokeInBackground(Target cache, List<KeyRange> ranges) {
     Target unawaited = new BackgroundTarget(cache);
-    unawaited.fence(ranges);
+    unawaited.revokeLeases(ranges);
     ranges.forEach(range -> add(unawaited, range));
   }
 
   /** Records an eviction in this thread's read-write transaction, or else for {@link #collect}. */
   public static void add(Target cache, KeyRange range) {
     CommitRevocations own =
-        CacheTransaction.mayWrite() ? CacheTransaction.begin().revocations : COLLECTOR.get();
+        CacheTransaction.mayWrite()
+            ? CacheTransaction.getOrRegister().revocations
+            : COLLECTOR.get();
     if (own != null) {
       own.evictions.computeIfAbsent(cache, any -> new LinkedHashSet<>()).add(range);
       if (range.isPattern()) {
@@ -99,7 +101,7 @@ public final class CommitRevocations {
       if (ranges.contains(key)
           || own.clears.entrySet().stream()
               .anyMatch(clear -> ranges.contains(clear.getKey()) && clear.getValue().test(key))) {
-        each.getKey().fence(List.of(key));
+        each.getKey().revokeLeases(List.of(key));
         Coordinator.of(engine).writes().awaitPending(engineKey);
         return true;
       }
@@ -108,17 +110,17 @@ public final class CommitRevocations {
   }
 
   /** Revokes the leases without blocking. Each subscriber of a publisher may call this again. */
-  public CompletableFuture<?> start() {
+  public CompletableFuture<?> revokeAsync() {
     return CompletableFuture.allOf(
         evictions.entrySet().stream()
-            .map(each -> each.getKey().start(each.getValue()))
+            .map(each -> each.getKey().revokeLeasesAsync(each.getValue()))
             .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Revokes the leases, and waits for as long as Redis keeps answering. */
-  public void run() {
+  public void revokeAndWait() {
     Map<Target, @Nullable Pending> fences = new LinkedHashMap<>();
-    evictions.forEach((cache, ranges) -> fences.put(cache, cache.fence(ranges)));
+    evictions.forEach((cache, ranges) -> fences.put(cache, cache.revokeLeases(ranges)));
     evictions.clear();
     for (Map.Entry<Target, @Nullable Pending> each : fences.entrySet()) {
       Pending fence = each.getValue();

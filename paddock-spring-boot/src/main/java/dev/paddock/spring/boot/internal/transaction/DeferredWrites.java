@@ -30,7 +30,7 @@ public final class DeferredWrites {
   /** Records a write that Spring defers until the commit. A null key means a clear. */
   public static void add(Cache cache, @Nullable Object key) {
     if (cache instanceof TransactionAwareCacheDecorator && CacheTransaction.mayWrite()) {
-      CacheTransaction.begin().deferredWrites.writes.add(Write.of(cache, key));
+      CacheTransaction.getOrRegister().deferredWrites.writes.add(Write.of(cache, key));
     }
   }
 

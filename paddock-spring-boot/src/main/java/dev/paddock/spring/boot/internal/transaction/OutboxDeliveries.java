@@ -60,7 +60,7 @@ public final class OutboxDeliveries {
   }
 
   /** Runs a write once the deliveries have ended. {@link #await} then waits for that too. */
-  public void follow(Runnable write, Executor executor) {
+  public void runAfterDeliveries(Runnable write, Executor executor) {
     // Read the field again, because the write's own transaction may have committed meanwhile.
     laterWrites =
         CompletableFuture.allOf(

@@ -43,19 +43,19 @@ public interface OutboxRecorder {
   }
 
   /** Returns a staleness check for a load, or null if this thread reads only current data. */
-  default @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
+  default @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
   /** Returns a staleness check for the value that this thread is about to put. */
-  default @Nullable ValueCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
+  default @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
   /** Works like {@link #checkOfPut}, but returns null unless the value may predate the call. */
-  default @Nullable ValueCheck checkOfPutIfAbsent(
+  default @Nullable StalenessCheck checkOfPutIfAbsent(
       String name, Cache<Object, ?> engine, Object key) {
-    ValueCheck check = checkOfPut(name, engine, key);
+    StalenessCheck check = checkOfPut(name, engine, key);
     return check != null && check.predatesCall() ? check : null;
   }
 }

@@ -22,7 +22,7 @@ public record AdoptedPut(
     byte[] key,
     byte[] value,
     @Nullable Duration ttl,
-    Writes.Command<Throwable> own) {
+    Writes.Command<Throwable> originalCommand) {
 
   /** Returns whether this stores a cacheable method's result, and so replaces no value. */
   public boolean isFill() {
@@ -30,19 +30,19 @@ public record AdoptedPut(
   }
 
   /** Stores the result of a load under its lease. Returns whether nothing is left to send. */
-  public boolean endsLoad() {
+  public boolean tryHandleAsFill() {
     WriterKey read = new WriterKey(writes.writer(), writes.cache(), key);
-    return ExpectedPut.fills(read.id(), value, ttl) || (isFill() && read.skipsFills());
+    return ExpectedPut.tryStoreAsFill(read.id(), value, ttl) || (isFill() && read.skipsFills());
   }
 
   public void send() throws Throwable {
     if (isFill()) {
-      own.send();
+      originalCommand.send();
     } else if (writes.isBackground()) {
-      count();
+      countInStatistics();
       enqueue(this::store);
     } else {
-      writes.run(change(), own);
+      writes.run(change(), originalCommand);
     }
   }
 
@@ -57,7 +57,7 @@ public record AdoptedPut(
         revokingChange(value),
         () -> {
           if (due.join()) {
-            return own.send();
+            return originalCommand.send();
           }
           writes.writer().withoutStatistics().remove(writes.cache().name(), key);
           return null;
@@ -65,7 +65,7 @@ public record AdoptedPut(
   }
 
   /** Adds a put that is sent by {@link #store} to the application's statistics. */
-  public void count() {
+  public void countInStatistics() {
     writes.writer().statistics().incPuts(writes.cache().name());
   }
 

@@ -36,7 +36,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     @Override
     public CompletableFuture<?> start(Supplier<CompletableFuture<?>> step) {
       CompletableFuture<?> started;
-      try (CallerThread thread = writer.route().onCaller()) {
+      try (CallerThread thread = writer.route().useCallerThread()) {
         started = step.get();
         thread.sendUntil(started::isDone);
       }
@@ -93,7 +93,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   void inBackground(Runnable write) {
-    CallerThread thread = writer.route().onCaller();
+    CallerThread thread = writer.route().useCallerThread();
     try (thread) {
       write.run();
     }

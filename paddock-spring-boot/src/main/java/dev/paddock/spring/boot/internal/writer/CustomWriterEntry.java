@@ -27,7 +27,7 @@ import org.springframework.cache.Cache;
 public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   private static final Duration WRITE_WAIT = Duration.ofSeconds(1);
 
-  private final WriterKey read;
+  private final WriterKey writerKey;
   private final byte @Nullable [] unreadable;
   private final boolean defersPut;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
@@ -40,11 +40,11 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
       boolean defersPut,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder) {
     super(
-        miss.read().cache().engine(),
-        miss.read().id(),
-        miss.read().cache().options().hasMaxWait(),
-        Reach.FLEET);
-    this.read = miss.read();
+        miss.writerKey().cache().engine(),
+        miss.writerKey().id(),
+        miss.writerKey().cache().options().hasMaxWait(),
+        SharingScope.FLEET);
+    this.writerKey = miss.writerKey();
     this.unreadable = miss.value();
     this.defersPut = defersPut;
     this.decoder = decoder;
@@ -57,7 +57,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   public byte[] engineKey() {
-    return read.writer().engineKey(read.key());
+    return writerKey.writer().engineKey(writerKey.key());
   }
 
   @Override
@@ -72,12 +72,12 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   public Claim claim(Supplier<Claim> claim, boolean blocking, boolean refresh) {
-    try (CallerThread thread = read.writer().route().onCaller()) {
+    try (CallerThread thread = writerKey.writer().route().useCallerThread()) {
       Claim made = claim.get();
       thread.sendUntil(made.answer()::isDone);
       if (thread.outage() != null) {
         timedOut = true;
-        reach = Reach.CALLER;
+        reach = SharingScope.CALLER;
       }
       return made;
     }
@@ -92,7 +92,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   public @Nullable Found<Object> decode(byte[] signal) {
     byte[] value;
     try {
-      value = read.readAgain();
+      value = writerKey.readAgain();
     } catch (RuntimeException e) {
       return null;
     }
@@ -109,27 +109,27 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  protected Store granted(OpenLoad load) {
-    CompletableFuture<Boolean> current = timedOut ? completedFuture(false) : read.checkLoad();
+  protected Store storeUnderGrant(OpenLoad load) {
+    CompletableFuture<Boolean> current = timedOut ? completedFuture(false) : writerKey.checkLoad();
     ExpectedPut.Fill fill =
         (value, ttl) -> {
           if (current.join()) {
-            load.signal(() -> write(value, ttl));
+            load.writeAndNotify(() -> write(value, ttl));
           } else {
-            load.refuse();
+            load.discardValue();
           }
         };
-    return immediately(put -> ExpectedPut.capture(id(), load, fill, put));
+    return synchronousStore(put -> ExpectedPut.capture(id(), load, fill, put));
   }
 
   /** Stores a value, and waits for a writer that would do so in the background. */
   private boolean write(byte[] value, @Nullable Duration ttl) {
-    WriterBinding writer = read.writer();
-    String name = read.cache().name();
+    WriterBinding writer = writerKey.writer();
+    String name = writerKey.cache().name();
     if (writer.targetWritesInBackground()) {
-      Workers.awaitQuietly(writer.target().store(name, read.key(), value, ttl), WRITE_WAIT);
+      Workers.awaitQuietly(writer.target().store(name, writerKey.key(), value, ttl), WRITE_WAIT);
     } else {
-      writer.target().put(name, read.key(), value, ttl);
+      writer.target().put(name, writerKey.key(), value, ttl);
     }
     return true;
   }
@@ -137,7 +137,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   @Override
   @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
   public Runnable removal() {
-    WriterKey key = read;
+    WriterKey key = writerKey;
     return () -> key.writer().withoutStatistics().remove(key.cache().name(), key.key());
   }
 }

@@ -30,7 +30,7 @@ import reactor.core.publisher.Mono;
 
 /** Deletes the keys of one cache, on the route that its writer's own commands take. */
 public class FactoryDeleter extends KeyDeleter {
-  public static final int BATCH = 1_000;
+  public static final int BATCH_SIZE = 1_000;
   private static final byte[] CHANGE_LOG = ChangeLog.KEY.getBytes(UTF_8);
 
   final WriterBinding writer;
@@ -79,9 +79,9 @@ public class FactoryDeleter extends KeyDeleter {
    */
   private CompletionStage<?> sweep(byte[] pattern, Sweep sweep, IntConsumer deleted) {
     int scan = writer.scanBatchSize();
-    return orIfRefused(
+    return fallBackOnErrorReply(
         sweep(route, pattern, scan, sweep, deleted),
-        failure -> sweep(route, pattern, scan == 0 ? BATCH : 0, sweep, deleted));
+        failure -> sweep(route, pattern, scan == 0 ? BATCH_SIZE : 0, sweep, deleted));
   }
 
   public static CompletionStage<?> sweep(
@@ -124,7 +124,7 @@ public class FactoryDeleter extends KeyDeleter {
     long count = 0;
     while (keys.hasNext()) {
       List<byte[]> found = new ArrayList<>();
-      while (keys.hasNext() && found.size() < BATCH) {
+      while (keys.hasNext() && found.size() < BATCH_SIZE) {
         found.add(keys.next());
       }
       List<byte[]> due = sweep.beginBatch(withoutLog(found));
@@ -142,7 +142,7 @@ public class FactoryDeleter extends KeyDeleter {
 
   private static byte[][] receipts(Sweep sweep, List<byte[]> values) {
     return sweep instanceof WithReceipts
-        ? values.stream().map(KeyRange::key).map(key -> lease(key)).toArray(byte[][]::new)
+        ? values.stream().map(KeyRange::key).map(key -> leaseKeyOf(key)).toArray(byte[][]::new)
         : new byte[0][];
   }
 
@@ -176,7 +176,7 @@ public class FactoryDeleter extends KeyDeleter {
               : redis.scan(scan);
       // A failed scan must not end the sweep while a batch is still being deleted.
       return keys.map(ByteUtils::getBytes)
-          .buffer(BATCH)
+          .buffer(BATCH_SIZE)
           .concatMapDelayError(
               found -> {
                 List<byte[]> due = sweep.beginBatch(withoutLog(found));

@@ -45,9 +45,9 @@ final class InterceptedWrites {
   private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean waits)
       implements CommitRevocations.Target {
     @Override
-    public Writes.@Nullable Pending fence(Collection<KeyRange> ranges) {
+    public Writes.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
       Writes.Pending fence =
-          writes.cache().writes().fence(ranges, writes.deleter(), writes.ownGrants(ranges));
+          writes.cache().writes().revokeLeases(ranges, writes.deleter(), writes.ownGrants(ranges));
       // With the outbox, the commit must not wait for Redis while it holds its connection.
       return waits && !storeWriters.hasOutbox() ? fence : null;
     }
@@ -59,11 +59,11 @@ final class InterceptedWrites {
     Bypass bypass = unprotectedPut(key);
     if (bypass == null) {
       storeWriters.outbox().put(put);
-    } else if (!put.endsLoad()) {
+    } else if (!put.tryHandleAsFill()) {
       if (bypass.revokes() && !put.isFill()) {
         Change change = put.change();
         if (change.revokes()) {
-          cache.writes().fence(change);
+          cache.writes().revokeLeases(change);
         } else {
           cache.writes().detach(change.range());
         }
@@ -96,7 +96,7 @@ final class InterceptedWrites {
     Bypass bypass = unprotectedWrite(range);
     if (bypass != null) {
       if (bypass.revokes()) {
-        CommitRevocations.inBackground(
+        CommitRevocations.revokeInBackground(
             new CommitTarget(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
       }
       return call.proceed();
@@ -114,7 +114,7 @@ final class InterceptedWrites {
           new FactoryDeleter(
               writer, cache.name(), count -> writer.statistics().incDeletesBy(cache.name(), count));
       writes.inBackground(() -> cache.writes().evict(writes.change(range, null, counting)));
-      count(range);
+      countEviction(range);
     } else if (range.isPattern() && mayClearForWriter(range)) {
       AtomicInteger deleted = new AtomicInteger();
       writes.run(
@@ -123,13 +123,13 @@ final class InterceptedWrites {
       result = reports ? deleted.get() > 0 : null;
     } else if (directKey && !reports) {
       writes.run(writes.change(range, null, writes.deleter()), null);
-      count(range);
+      countEviction(range);
     } else if (directKey && mayProbe(range)) {
       ProbingDeleter probe = new ProbingDeleter(writer, cache.name(), range.bytes());
       result =
           writes.run(
               writes.change(range, null, probe),
-              () -> probe.foundNothing ? count(range) : call.proceed());
+              () -> probe.foundNothing ? countEviction(range) : call.proceed());
     } else {
       result = writes.run(writes.change(range, null, writes.deleter()), call::proceed);
     }
@@ -183,7 +183,7 @@ final class InterceptedWrites {
   }
 
   /** Counts an eviction that has not passed through the application's writer. */
-  private @Nullable Object count(KeyRange range) {
+  private @Nullable Object countEviction(KeyRange range) {
     if (!range.isPattern()) {
       writer.statistics().incDeletes(cache.name());
     }

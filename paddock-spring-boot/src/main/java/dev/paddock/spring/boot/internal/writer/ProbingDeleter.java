@@ -35,9 +35,10 @@ final class ProbingDeleter extends FactoryDeleter {
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     List<byte[]> named = new ArrayList<>(List.of(key));
-    allowed(keys).forEach(each -> named.addAll(Collections.nCopies(2, lease(each))));
+    withoutForbiddenTwins(keys)
+        .forEach(each -> named.addAll(Collections.nCopies(2, leaseKeyOf(each))));
     byte[][] all = named.toArray(byte[][]::new);
-    return orIfRefused(
+    return fallBackOnErrorReply(
         route
             .<Long>send(
                 null,

@@ -45,14 +45,14 @@ final class ProtectedRead {
   private final AdoptedCache cache;
   private final byte[] key;
   private final StoreWriters storeWriters;
-  private final WriterKey access;
+  private final WriterKey writerKey;
 
   ProtectedRead(WriterBinding writer, AdoptedCache cache, byte[] key, StoreWriters storeWriters) {
     this.writer = writer;
     this.cache = cache;
     this.key = key;
     this.storeWriters = storeWriters;
-    this.access = new WriterKey(writer, cache, key);
+    this.writerKey = new WriterKey(writer, cache, key);
   }
 
   private @Nullable WriterRead observer() {
@@ -70,7 +70,7 @@ final class ProtectedRead {
     if (replayed != null) {
       return replayed;
     }
-    if (OpenLoad.isReplacing(access::id)) {
+    if (OpenLoad.isReplacing(writerKey::id)) {
       return onReply(read, reply(null, true));
     }
     byte[] value =
@@ -88,24 +88,24 @@ final class ProtectedRead {
   }
 
   private WriterRead.Reply read(Supplier<byte @Nullable []> command) {
-    boolean trusted = access.awaitPendingWrites();
+    boolean trusted = writerKey.awaitPendingWrites();
     return reply(command.get(), trusted);
   }
 
   private WriterRead.Reply reply(byte @Nullable [] value, boolean trusted) {
-    return new WriterRead.Reply(access, value, trusted ? State.ANSWERED : State.UNTRUSTED);
+    return new WriterRead.Reply(writerKey, value, trusted ? State.ANSWERED : State.UNTRUSTED);
   }
 
   private GuardedRead withCircuitBreaker(@Nullable WriterRead read, boolean sync) {
     return new GuardedRead(
         cache.coordinator(),
-        access.circuit(),
+        writerKey.circuit(),
         false,
         writer.route(),
         key,
         () -> {
           if (read != null) {
-            WriterRead.Reply failed = new WriterRead.Reply(access, null, State.FAILED);
+            WriterRead.Reply failed = new WriterRead.Reply(writerKey, null, State.FAILED);
             if (sync) {
               read.onSyncLookup(failed);
             } else {
@@ -121,7 +121,7 @@ final class ProtectedRead {
     if (replayed != null) {
       return completedFuture(replayed);
     }
-    if (OpenLoad.isReplacing(access::id)) {
+    if (OpenLoad.isReplacing(writerKey::id)) {
       return CompletableFuture.<byte @Nullable []>completedFuture(onReply(read, reply(null, true)));
     }
     return withCircuitBreaker(read, false).retrieve(() -> retrieve(read, call));
@@ -133,7 +133,7 @@ final class ProtectedRead {
     if (pending == null || !writer.isDirect()) {
       return retrieve(read, call, pending == null);
     }
-    return access
+    return writerKey
         .retrieveAgain()
         .thenCompose(probed -> pending.settled())
         .thenCompose(trusted -> retrieve(read, call, trusted));
@@ -167,10 +167,10 @@ final class ProtectedRead {
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
     WriterRead read = observer();
     WriterRead.Reply miss = read == null ? null : read.takeRejected(key);
-    DueHit due = null;
+    EarlyRefreshHit due = null;
     if (miss != null) {
       miss.onLoad();
-    } else if (OpenLoad.isReplacing(access::id)) {
+    } else if (OpenLoad.isReplacing(writerKey::id)) {
       miss = reply(null, true);
     } else {
       RedisCacheWriter target = writer.target();
@@ -182,13 +182,13 @@ final class ProtectedRead {
           read.onSyncLookup(miss);
         }
         if (timeToIdle
-            || access.refreshes() == null
+            || writerKey.refreshes() == null
             || OpenLoad.isDeeplyNested()
-            || !DueHit.isDue(
+            || !EarlyRefreshHit.isDue(
                 miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
           return miss.value();
         }
-        due = new DueHit(miss, miss.value(), () -> ttl);
+        due = new EarlyRefreshHit(miss, miss.value(), () -> ttl);
       }
     }
     onMiss(read);
@@ -198,7 +198,7 @@ final class ProtectedRead {
   /** Loads a value that is missing or due for a refresh, or waits for another caller's load. */
   private byte @Nullable [] load(
       WriterRead.Reply miss,
-      @Nullable DueHit due,
+      @Nullable EarlyRefreshHit due,
       Supplier<byte[]> loader,
       @Nullable Duration ttl) {
     WriterRead read = WriterRead.current();
@@ -206,7 +206,7 @@ final class ProtectedRead {
     Function<byte[], @Nullable ValueWrapper> copy =
         bytes -> {
           if (read != null) {
-            read.onCopy();
+            read.onSharedValue();
           }
           return new SimpleValueWrapper(bytes);
         };
@@ -233,8 +233,8 @@ final class ProtectedRead {
             value -> {
               byte[] bytes = (byte[]) requireNonNull(value);
               storeWriters.outbox().beforeStore(new AdoptedWrites(writer, cache), key);
-              if (!ExpectedPut.fills(access.id(), bytes, ttl)) {
-                access.put(bytes, ttl, false);
+              if (!ExpectedPut.tryStoreAsFill(writerKey.id(), bytes, ttl)) {
+                writerKey.put(bytes, ttl, false);
               }
             });
     if (due == null && OpenLoad.skipsProtection(cache.engine())) {
@@ -244,8 +244,9 @@ final class ProtectedRead {
     }
     try {
       return (byte[]) load.get(open -> loader.get());
-    } catch (ClaimLoop.PassedOn passed) {
-      throw new ValueRetrievalException(StoreKey.of(key), loader::get, SharedLoad.passedOn(passed));
+    } catch (ClaimLoop.SharedFailureException passed) {
+      throw new ValueRetrievalException(
+          StoreKey.of(key), loader::get, SharedLoad.unwrapSharedFailure(passed));
     } catch (FillTimeoutException
         | LoadFailedException
         | TooManyLoadsException

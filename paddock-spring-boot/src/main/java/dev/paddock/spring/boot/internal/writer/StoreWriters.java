@@ -31,10 +31,10 @@ public final class StoreWriters {
   private final AdoptedStore store;
 
   /** The custom writers, held weakly because applications may create managers on demand. */
-  private final Set<WriterBinding> custom =
+  private final Set<WriterBinding> customWriters =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  private volatile @Nullable WriterBinding standard;
+  private volatile @Nullable WriterBinding standardWriter;
 
   private StoreWriters(AdoptedStore store) {
     this.store = store;
@@ -48,9 +48,9 @@ public final class StoreWriters {
   WriterBinding bind(RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
     WriterBinding writer = WriterBinding.of(target, shared, prefixes);
     if (writer.isDirect()) {
-      standard = writer;
+      standardWriter = writer;
     } else {
-      custom.add(writer);
+      customWriters.add(writer);
     }
     return writer;
   }
@@ -65,24 +65,24 @@ public final class StoreWriters {
 
   /** Attaches the outbox. If the factory later changes servers, this store stays open for it. */
   public void decorate(WriteDecorator decorator) {
-    store.route().followRepointing();
+    store.route().followAddressChanges();
     this.decorator = decorator;
   }
 
   /** Returns whether the store has no adopted writer, as when only cache-asides use it. */
   public boolean isEmpty() {
-    return standard == null && !anyCustom();
+    return standardWriter == null && !hasCustomWriter();
   }
 
-  public boolean anyCustom() {
-    return !custom.isEmpty();
+  public boolean hasCustomWriter() {
+    return !customWriters.isEmpty();
   }
 
   /** Returns one {@link AdoptedWrites} for the named cache per adopted writer. */
   public List<AdoptedWrites> of(String name) {
     AdoptedCache cache = store.cache(name);
-    List<WriterBinding> all = new ArrayList<>(custom);
-    Optional.ofNullable(standard).ifPresent(all::add);
+    List<WriterBinding> all = new ArrayList<>(customWriters);
+    Optional.ofNullable(standardWriter).ifPresent(all::add);
     if (cache == null || all.isEmpty()) {
       throw notAdopted(name);
     }
@@ -93,7 +93,7 @@ public final class StoreWriters {
    * Returns a deleter for the standard writer's keys that sends its commands on the given route.
    */
   public Deleter deleterOn(FactoryRoute spare, String name) {
-    WriterBinding writer = standard;
+    WriterBinding writer = standardWriter;
     if (writer == null) {
       throw notAdopted(name);
     }
@@ -111,7 +111,7 @@ public final class StoreWriters {
   public CompletableFuture<?> finishOnSpare(Consumer<Runnable> lastStep) {
     List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();
     SpareRoute spare =
-        unfinished.isEmpty() || standard == null || store.isClosed()
+        unfinished.isEmpty() || standardWriter == null || store.isClosed()
             ? null
             : SpareRoute.of(store.factory());
     if (spare == null) {
@@ -120,7 +120,7 @@ public final class StoreWriters {
     lastStep.accept(spare::close);
     return CompletableFuture.allOf(
         unfinished.stream()
-            .map(cache -> cache.writes().finishWith(deleterOn(spare.route(), cache.name())))
+            .map(cache -> cache.writes().resendUnconfirmed(deleterOn(spare.route(), cache.name())))
             .toArray(CompletableFuture[]::new));
   }
 }

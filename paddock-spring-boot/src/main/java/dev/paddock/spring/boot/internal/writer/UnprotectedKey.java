@@ -156,9 +156,10 @@ record UnprotectedKey(
       return;
     }
     if (writer.targetWritesInBackground()) {
-      observation.checkAsync(() -> writer.withoutStatistics().retrieve(cache.name(), key));
+      observation.sampleAvoidableLoadAsync(
+          () -> writer.withoutStatistics().retrieve(cache.name(), key));
     } else {
-      observation.check(() -> writer.withoutStatistics().get(cache.name(), key));
+      observation.sampleAvoidableLoad(() -> writer.withoutStatistics().get(cache.name(), key));
     }
   }
 }

@@ -22,7 +22,7 @@ public interface WriteDecorator {
   }
 
   default void put(AdoptedPut put) throws Throwable {
-    if (!put.endsLoad()) {
+    if (!put.tryHandleAsFill()) {
       put.send();
     }
   }

@@ -176,7 +176,7 @@ public abstract sealed class WriterBinding {
     Indirect(RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
       super(target, shared, prefixes, Placement.SIGNALLED);
       route().expectSignalledLoads();
-      Capabilities.missing(RedisCacheWriter.class, "remove", "clean")
+      Capabilities.describeMissingMethod(RedisCacheWriter.class, "remove", "clean")
           .ifPresent(
               reason -> {
                 throw new IllegalStateException(reason);
@@ -190,7 +190,7 @@ public abstract sealed class WriterBinding {
 
     @Override
     boolean revokesOnSameServer() {
-      return route().isPlain() && route().server().joinsSlots();
+      return route().isPlain() && route().server().isCrossSlotAtomic();
     }
 
     @Override

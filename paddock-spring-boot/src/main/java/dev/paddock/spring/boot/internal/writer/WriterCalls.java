@@ -104,7 +104,7 @@ public final class WriterCalls {
         unprotected.checkBeforeFill();
       }
     }
-    if (reads && writer.route().isRepointed()) {
+    if (reads && writer.route().hasAddressChanged()) {
       // The factory has changed databases, so running loads may belong to the old one.
       return call.proceed();
     }

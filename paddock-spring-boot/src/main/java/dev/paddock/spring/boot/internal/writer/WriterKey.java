@@ -12,7 +12,7 @@ import dev.paddock.internal.claim.Writes;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.load.ClaimedEntry;
-import dev.paddock.spring.boot.internal.transaction.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
 
   /** Starts the outbox's check of the value that this thread is about to load. */
   CompletableFuture<Boolean> checkLoad() {
-    ValueCheck check = writer.recorder().checkOfLoad(cache.name(), cache.engine(), key);
+    StalenessCheck check = writer.recorder().checkOfLoad(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
@@ -59,7 +59,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       return true;
     }
     Writes.Pending pending;
-    try (CallerThread thread = writer.route().onCaller()) {
+    try (CallerThread thread = writer.route().useCallerThread()) {
       pending = cache.writes().pending(writer.engineKey(key));
       if (pending == null) {
         return true;

@@ -36,20 +36,20 @@ public final class WriterRead {
 
   /** A read that has ended. The failures of a custom writer are not recorded. */
   @SuppressWarnings("ArrayRecordComponent")
-  public record Reply(WriterKey read, byte @Nullable [] value, State state) {
+  public record Reply(WriterKey writerKey, byte @Nullable [] value, State state) {
     /** Records that the caller survived a failed read, so the circuit breaker may reject others. */
     public void onLoad() {
-      Circuit circuit = state == State.FAILED ? read.circuit() : null;
+      Circuit circuit = state == State.FAILED ? writerKey.circuit() : null;
       if (circuit != null) {
-        circuit.onCallerSurvived();
+        circuit.onReadErrorIgnored();
       }
     }
 
-    AppKey.Reach reach() {
+    AppKey.SharingScope reach() {
       return switch (state) {
-        case ANSWERED -> AppKey.Reach.FLEET;
-        case UNTRUSTED -> AppKey.Reach.PROCESS;
-        case FAILED -> AppKey.Reach.OUTAGE;
+        case ANSWERED -> AppKey.SharingScope.FLEET;
+        case UNTRUSTED -> AppKey.SharingScope.PROCESS;
+        case FAILED -> AppKey.SharingScope.OUTAGE;
       };
     }
 
@@ -58,7 +58,7 @@ public final class WriterRead {
      * value only from Redis, so they cannot after a failed or untrusted read.
      */
     public boolean isShareable() {
-      return state == State.ANSWERED || read.writer().isDirect();
+      return state == State.ANSWERED || writerKey.writer().isDirect();
     }
 
     /**
@@ -79,8 +79,8 @@ public final class WriterRead {
   private byte @Nullable [] replay;
   private @Nullable Reply syncReply;
   private @Nullable Reply rejected;
-  private boolean copied;
-  private volatile byte @Nullable [] bypassed;
+  private boolean receivedSharedValue;
+  private volatile byte @Nullable [] bypassedKey;
   private volatile @Nullable Observation observation;
 
   public WriterRead(Cache cache, Object key) {
@@ -97,8 +97,8 @@ public final class WriterRead {
     return CURRENT.get();
   }
 
-  public <T extends @Nullable Object> T during(Supplier<T> lookup) {
-    return CURRENT.during(this, lookup);
+  public <T extends @Nullable Object> T observe(Supplier<T> lookup) {
+    return CURRENT.callWith(this, lookup);
   }
 
   /**
@@ -121,7 +121,9 @@ public final class WriterRead {
       return null;
     }
     // On another thread, a per-call prefix may yield a different key for the same lookup.
-    return reads == 1 || Arrays.equals(key, requireNonNull(reply).read().key()) ? replay : null;
+    return reads == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
+        ? replay
+        : null;
   }
 
   void onReply(Reply received) {
@@ -140,24 +142,26 @@ public final class WriterRead {
    * Makes a repeated {@code sync} lookup skip its read, after a failure or an unreadable hit.
    * Returns false if the first lookup was an ordinary miss.
    */
-  public boolean reject() {
+  public boolean rejectSyncReply() {
     rejected = syncReply;
     return rejected != null;
   }
 
-  void onCopy() {
-    copied = true;
+  void onSharedValue() {
+    receivedSharedValue = true;
   }
 
   /** Returns whether a {@code sync} lookup received the bytes of another caller's load. */
-  public boolean isCopy() {
-    return copied;
+  public boolean hasSharedValue() {
+    return receivedSharedValue;
   }
 
-  /** Returns and clears the reply that {@link #reject} saved for this key, or returns null. */
+  /**
+   * Returns and clears the reply that {@link #rejectSyncReply} saved for this key, or returns null.
+   */
   @Nullable Reply takeRejected(byte[] key) {
     Reply first = rejected;
-    if (first == null || !Arrays.equals(first.read().key(), key)) {
+    if (first == null || !Arrays.equals(first.writerKey().key(), key)) {
       return null;
     }
     rejected = null;
@@ -176,16 +180,16 @@ public final class WriterRead {
 
   /** Notes a read of a cache whose protection is off. */
   void onBypass(byte[] key, @Nullable Observation counts) {
-    bypassed = key;
+    bypassedKey = key;
     observation = counts;
   }
 
   public boolean isBypassed() {
-    return bypassed != null;
+    return bypassedKey != null;
   }
 
   boolean hasBypassed(byte[] key) {
-    return Arrays.equals(bypassed, key);
+    return Arrays.equals(bypassedKey, key);
   }
 
   /** Returns the cache's counters in observe mode, and otherwise null. */

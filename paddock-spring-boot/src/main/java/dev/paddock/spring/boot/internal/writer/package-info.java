@@ -11,8 +11,8 @@
  *   <li>{@code ProtectedRead} serves reads, or {@code UnprotectedKey} while protection is off.
  *       {@code InterceptedWrites} serves puts, evictions and clears.
  *   <li>A miss becomes an {@code AdoptedEntry} or a {@code CustomWriterEntry}, and a hit that needs
- *       an early refresh becomes a {@code DueHit}. {@code WriterRead} reports the lookup to the
- *       interceptor.
+ *       an early refresh becomes a {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup
+ *       to the interceptor.
  *   <li>{@code StoreWriters} has the writers of one connection factory, and the outbox's {@code
  *       WriteDecorator}.
  *   <li>{@code AdoptedPut} and {@code AdoptedWrites} send writes through the engine. {@code

@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
 final class FactoryRouteTest {
   private final CompletableFuture<RedisConnection> connected = new CompletableFuture<>();
   private final FactoryRoute route =
-      FactoryRoute.following(
+      FactoryRoute.followingAddressChanges(
           new LettuceConnectionFactory() {
             @Override
             public RedisConnection getConnection() {
@@ -40,7 +40,7 @@ final class FactoryRouteTest {
 
   @Test
   void offShardCommands_areBounded_andHoldUpNeitherTheirCallerNorThePool() {
-    try (FactoryRoute.CallerThread caller = route.onCaller()) {
+    try (FactoryRoute.CallerThread caller = route.useCallerThread()) {
       for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD; i++) {
         assertThat(sendOffShard()).isNotDone();
       }
@@ -51,7 +51,7 @@ final class FactoryRouteTest {
     route.run(() -> {}).join();
 
     connected.complete(null);
-    route.idle().join();
+    route.whenIdle().join();
     assertThat(sendOffShard().join()).isEqualTo("reply");
   }
 }

@@ -119,6 +119,6 @@ class CacheTransactionTest {
   }
 
   private void put(String key) {
-    CacheTransaction.begin().afterCommit("cache", key, () -> done.add("put " + key));
+    CacheTransaction.getOrRegister().afterCommit("cache", key, () -> done.add("put " + key));
   }
 }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Sends the puts and invalidations of one cache. A failure says whether the write may still have
  * reached the store.
  */
-final class Changes {
+final class WritePath {
   private static final int PUT_RETRIES = 10;
 
   private final CacheParts<?, ?> cache;
@@ -57,7 +57,7 @@ final class Changes {
   /** Throttles resends of puts that missed their deadline, so that they don't miss it again. */
   private final LoadGate resends = new LoadGate(64, Integer.MAX_VALUE);
 
-  Changes(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
+  WritePath(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
     this.coordinator = coordinator;
     this.cache = cache;
     this.flights = flights;
@@ -265,7 +265,7 @@ final class Changes {
       return;
     }
     // The put failed, so the stored value is outdated.
-    invalidations.key(
+    invalidations.invalidateKey(
         key,
         true,
         failed -> {
@@ -365,7 +365,7 @@ final class Changes {
         hard ? WriteOrder.Kind.INVALIDATE : WriteOrder.Kind.EXPIRE,
         result,
         (outage, next) ->
-            invalidations.key(
+            invalidations.invalidateKey(
                 key,
                 hard,
                 failure -> {
@@ -375,11 +375,12 @@ final class Changes {
   }
 
   /** Invalidates a tag, or the whole cache if {@code tag} is null. */
-  CompletableFuture<@Nullable Void> raise(Barriers barriers, String label, @Nullable String tag) {
-    return raise(barriers, label, tag, returnWhenQueued);
+  CompletableFuture<@Nullable Void> invalidateTagOrAll(
+      Barriers barriers, String label, @Nullable String tag) {
+    return invalidateTagOrAll(barriers, label, tag, returnWhenQueued);
   }
 
-  private CompletableFuture<@Nullable Void> raise(
+  private CompletableFuture<@Nullable Void> invalidateTagOrAll(
       Barriers barriers, String label, @Nullable String tag, boolean acceptQueued) {
     Supplier<String> what =
         () -> (tag == null ? "clear" : "invalidateTag of " + tag) + " of cache " + name;
@@ -389,14 +390,14 @@ final class Changes {
         false,
         () -> invalidations.queueTag(barriers, label, tag),
         done ->
-            invalidations.tag(
+            invalidations.invalidateTag(
                 barriers, label, tag, failure -> finish(done, failure, acceptQueued, what)));
   }
 
   /** Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. */
-  CompletableFuture<@Nullable Void> raiseConfirmed(
+  CompletableFuture<@Nullable Void> invalidateTagOrAllConfirmed(
       Barriers barriers, String label, @Nullable String tag) {
-    return raise(barriers, label, tag, false);
+    return invalidateTagOrAll(barriers, label, tag, false);
   }
 
   private static void finish(

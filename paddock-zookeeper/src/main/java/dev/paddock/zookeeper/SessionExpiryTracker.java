@@ -7,7 +7,7 @@ package dev.paddock.zookeeper;
 import java.util.ArrayDeque;
 
 /** Computes the earliest time at which a session can expire, from its replies. Not thread-safe. */
-final class SessionLife {
+final class SessionExpiryTracker {
   /*
    * The leader expires a session after hearing nothing from it for the session timeout, T. It
    * learns of a request to a follower from that follower's next report, up to half a tick later. A
@@ -30,7 +30,7 @@ final class SessionLife {
   private long leaderContactNanos;
 
   /** Tracks a session that last contacted the leader at {@code leaderContactNanos} or later. */
-  SessionLife(long timeoutNanos, long leaderContactNanos) {
+  SessionExpiryTracker(long timeoutNanos, long leaderContactNanos) {
     this.timeoutNanos = timeoutNanos;
     this.leaderContactNanos = leaderContactNanos;
   }

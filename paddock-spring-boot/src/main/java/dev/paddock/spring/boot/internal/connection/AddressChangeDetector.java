@@ -10,26 +10,26 @@ import java.util.function.Supplier;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** Detects when the server or database of the factory behind Paddock's own manager changes. */
-final class Repointing {
+final class AddressChangeDetector {
   private final Supplier<Object> address;
-  private final Object first;
+  private final Object initialAddress;
   private final AtomicBoolean seen = new AtomicBoolean();
 
-  Repointing(RedisConnectionFactory factory) {
+  AddressChangeDetector(RedisConnectionFactory factory) {
     this.address = FactoryStores.address(factory, true);
-    this.first = address.get();
+    this.initialAddress = address.get();
   }
 
   /**
    * Returns true from the first change on, even if it is reverted, because the near cache has
    * missed invalidations by then.
    */
-  boolean hasHappened() {
-    if (!seen.get() && !address.get().equals(first) && seen.compareAndSet(false, true)) {
+  boolean hasAddressChanged() {
+    if (!seen.get() && !address.get().equals(initialAddress) && seen.compareAndSet(false, true)) {
       Logs.of(FactoryStores.class)
           .warn(
               "The connection factory has another server or database now, so "
-                  + FactoryStores.NO_CACHING
+                  + FactoryStores.NO_CACHING_WARNING
                   + ".");
     }
     return seen.get();

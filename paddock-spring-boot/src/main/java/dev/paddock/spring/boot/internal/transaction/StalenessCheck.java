@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
  * Asks the outbox whether a commit may have outdated a value since it was read. No method blocks,
  * and the futures never fail.
  */
-public interface ValueCheck {
+public interface StalenessCheck {
 
   /**
    * Checks that no commit has outdated the value. The result is conclusive once the value is stored

@@ -15,7 +15,7 @@ import dev.paddock.internal.load.LoadTimes;
  * Detects a refresh that was so fast that it probably read its result from the cache. Storing that
  * result would keep the value alive forever. Thread-safe; a race only skews a measurement.
  */
-final class SelfReads {
+final class SelfReadDetector {
   /** A refresh is suspect if it is this many times faster than a load after a miss. */
   private static final int SUSPICIOUS_SPEEDUP = 4;
 
@@ -24,15 +24,15 @@ final class SelfReads {
 
   private static final long READ_SLACK_NANOS = MILLISECONDS.toNanos(1);
 
-  private final LoadTimes misses = new LoadTimes();
+  private final LoadTimes missLoadTimes = new LoadTimes();
   private volatile long lastRoundTripNanos = Long.MAX_VALUE;
 
   /** The longest that a read of the cache is expected to take. */
   private volatile long readNanos;
 
   void onMiss(KeyState key, long loadNanos) {
-    misses.add(NANOSECONDS.toMillis(loadNanos) + 1);
-    key.missNanos = Math.max(1, loadNanos);
+    missLoadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
+    key.missLoadNanos = Math.max(1, loadNanos);
     key.suspectedSelfRead = null;
   }
 
@@ -60,7 +60,9 @@ final class SelfReads {
     // Ignore the key's own load time if it was as short as a read: that load may have read the
     // cache too.
     long missNanos =
-        key.missNanos > readNanos ? key.missNanos : MILLISECONDS.toNanos(misses.usualMillis());
+        key.missLoadNanos > readNanos
+            ? key.missLoadNanos
+            : MILLISECONDS.toNanos(missLoadTimes.usualMillis());
     if (missNanos == 0) {
       return loadNanos <= readNanos;
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * and an application that only reads would not have been held up. Lettuce shares one blocking and
  * one reactive connection, so a refresh takes the other one.
  */
-final class Lanes {
+final class RefreshConnectionSelector {
   /** The kind of connection that a command uses. */
   enum Lane {
     USUAL,
@@ -34,20 +34,20 @@ final class Lanes {
    */
   private static final int MAX_OWNERS = 1_024;
 
-  private static final ThreadLocal<@Nullable Lane> STARTING = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Lane> LANE_FOR_NEW_LEASE = new ThreadLocal<>();
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<ByteBuffer, Lane> byOwner = new LinkedHashMap<>(16, 0.75f, true);
   private volatile boolean used;
 
   /** Runs a task that requests a lease, and assigns all scripts of that lease to the lane. */
-  <T> T during(Lane lane, Supplier<T> task) {
+  <T> T runOnLane(Lane lane, Supplier<T> task) {
     used = true;
-    STARTING.set(lane);
+    LANE_FOR_NEW_LEASE.set(lane);
     try {
       return task.get();
     } finally {
-      STARTING.remove();
+      LANE_FOR_NEW_LEASE.remove();
     }
   }
 
@@ -56,7 +56,7 @@ final class Lanes {
       return Lane.USUAL;
     }
     ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_BYTES);
-    Lane chosen = STARTING.get();
+    Lane chosen = LANE_FOR_NEW_LEASE.get();
     lock.lock();
     try {
       if (chosen != null && byOwner.put(owner, chosen) == null && byOwner.size() > MAX_OWNERS) {

@@ -20,12 +20,12 @@ import java.util.function.Supplier;
  * @param outcome completes with false if the command fails
  * @param trustedOnTimeout whether a reader whose wait times out may trust the stored value
  */
-record Attempt(
+record WriteAttempt(
     EngineContext engine, CompletableFuture<?> outcome, long startNanos, boolean trustedOnTimeout)
     implements Writes.Pending {
   private static final long MIN_WAIT_NANOS = 50_000_000L;
 
-  Attempt(EngineContext engine, CompletableFuture<?> outcome) {
+  WriteAttempt(EngineContext engine, CompletableFuture<?> outcome) {
     this(engine, outcome, engine.env().nanoTime(), true);
   }
 
@@ -50,7 +50,7 @@ record Attempt(
     public CompletableFuture<Boolean> settled() {
       for (CompletableFuture<?> next : commands) {
         if (!next.isDone()) {
-          return new Attempt(engine, next)
+          return new WriteAttempt(engine, next)
               .settled()
               .thenCompose(ended -> next.isDone() ? settled() : completedFuture(true));
         }
@@ -59,8 +59,8 @@ record Attempt(
     }
   }
 
-  Attempt and(Attempt other) {
-    return new Attempt(
+  WriteAttempt and(WriteAttempt other) {
+    return new WriteAttempt(
         engine,
         outcome.thenCombine(other.outcome, (mine, ignored) -> mine),
         startNanos,

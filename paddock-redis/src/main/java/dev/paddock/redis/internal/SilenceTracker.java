@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Redis builds the replies to everything that it has read before it sends any of them. While
  * very large replies are expected, the server therefore gets up to three extra timeouts.
  */
-public final class Progress {
+public final class SilenceTracker {
   private static final long BYTES_PER_TIMEOUT = 128L << 20;
   private static final int MAX_EXTRA_TIMEOUTS = 3;
 
@@ -31,33 +31,33 @@ public final class Progress {
   private volatile int lastValueBytes;
 
   /** Creates a tracker. {@code pending} supplies the number of commands that await a reply. */
-  public Progress(Environment environment, long timeoutNanos, IntSupplier pending) {
+  public SilenceTracker(Environment environment, long timeoutNanos, IntSupplier pending) {
     this.environment = environment;
     this.timeoutNanos = timeoutNanos;
     this.pending = pending;
     this.lastProgressNanos = environment.nanoTime();
   }
 
-  public void advanced() {
+  public void recordProgress() {
     lastProgressNanos = environment.nanoTime();
   }
 
   /** Records the size of a reply, as an estimate for the replies that are still pending. */
-  public void received(@Nullable Object reply) {
+  public void recordReplySize(@Nullable Object reply) {
     if (reply instanceof byte[] value) {
       lastValueBytes = value.length;
     }
   }
 
   /** Allows extra time for a large MGET, until its reply arrives. */
-  public void awaitBulk(int keys, CompletionStage<?> reply) {
+  public void allowTimeForMget(int keys, CompletionStage<?> reply) {
     long bytes = keys * ASSUMED_VALUE_BYTES;
     if (bytes < BYTES_PER_TIMEOUT) {
       return;
     }
     // Restart the silence timer, so that idle time before this MGET does not count.
     if (bulkBytes.getAndAdd(bytes) == 0) {
-      advanced();
+      recordProgress();
     }
     reply.whenComplete((values, error) -> bulkBytes.addAndGet(-bytes));
   }

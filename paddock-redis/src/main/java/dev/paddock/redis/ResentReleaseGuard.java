@@ -13,8 +13,8 @@ import java.util.function.Supplier;
  * Keeps a resent release from being reported as a lost lease. After a reconnect, clients resend
  * commands that had no reply, and the second copy of a release finds its lease gone.
  */
-final class LeaseResends {
-  private LeaseResends() {}
+final class ResentReleaseGuard {
+  private ResentReleaseGuard() {}
 
   /**
    * Sends a command that ends a lease. If it does not find the lease and the connection has changed

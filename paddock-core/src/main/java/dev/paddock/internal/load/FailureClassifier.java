@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>This runs in serialized tasks, so it calls only getters of the JDK and of those libraries. The
  * Spring module's runtime hints list the types whose getters it calls by reflection.
  */
-public final class Failures {
+public final class FailureClassifier {
   private static final int MAX_CAUSES = 20;
   private static final String SQL = "java.sql.SQLException";
   private static final String R2DBC = "io.r2dbc.spi.R2dbcException";
@@ -35,51 +35,55 @@ public final class Failures {
   private static final List<Rule> RULES =
       List.of(
           // Any client
-          counts("io.netty.handler.timeout.TimeoutException"),
-          counts("java.net.ConnectException"),
-          counts("java.net.SocketTimeoutException"),
-          counts("java.net.http.HttpTimeoutException"),
-          counts("java.util.concurrent.TimeoutException"),
+          overloadRule("io.netty.handler.timeout.TimeoutException"),
+          overloadRule("java.net.ConnectException"),
+          overloadRule("java.net.SocketTimeoutException"),
+          overloadRule("java.net.http.HttpTimeoutException"),
+          overloadRule("java.util.concurrent.TimeoutException"),
 
           // Statements and transactions
-          counts("io.r2dbc.spi.R2dbcTimeoutException"),
-          counts("java.sql.SQLTimeoutException"),
-          counts("org.hibernate.TransactionException", Failures::hasLostItsConnection),
-          counts("org.springframework.dao.QueryTimeoutException"),
-          counts("org.springframework.transaction.TransactionTimedOutException"),
-          countsSql("57014", 0), // PostgreSQL's statement_timeout
-          countsSql("HY000", 3024), // MySQL's max_execution_time
-          countsSql("70100", 1969), // MariaDB's max_statement_time
+          overloadRule("io.r2dbc.spi.R2dbcTimeoutException"),
+          overloadRule("java.sql.SQLTimeoutException"),
+          overloadRule(
+              "org.hibernate.TransactionException", FailureClassifier::hasLostItsConnection),
+          overloadRule("org.springframework.dao.QueryTimeoutException"),
+          overloadRule("org.springframework.transaction.TransactionTimedOutException"),
+          sqlOverloadRule("57014", 0), // PostgreSQL's statement_timeout
+          sqlOverloadRule("HY000", 3024), // MySQL's max_execution_time
+          sqlOverloadRule("70100", 1969), // MariaDB's max_statement_time
 
           // Database pools
-          counts("com.alibaba.druid.pool.GetConnectionTimeoutException"),
-          counts(SQL, Failures::isFromCommonsPool),
-          counts("java.sql.SQLTransientConnectionException", Failures::gotNoConnection),
-          counts("org.apache.tomcat.jdbc.pool.PoolExhaustedException"),
-          counts("org.springframework.jdbc.CannotGetJdbcConnectionException"),
+          overloadRule("com.alibaba.druid.pool.GetConnectionTimeoutException"),
+          overloadRule(SQL, FailureClassifier::isFromCommonsPool),
+          overloadRule(
+              "java.sql.SQLTransientConnectionException", FailureClassifier::gotNoConnection),
+          overloadRule("org.apache.tomcat.jdbc.pool.PoolExhaustedException"),
+          overloadRule("org.springframework.jdbc.CannotGetJdbcConnectionException"),
           // Exclude refused logins, which pools and Spring also report with the types above.
           new Rule(false, cause -> sqlState(cause) instanceof String s && s.startsWith("28")),
 
           // MongoDB
-          counts("com.mongodb.MongoExecutionTimeoutException"), // maxTimeMS
-          counts("com.mongodb.MongoSocketReadTimeoutException"),
-          counts("com.mongodb.MongoTimeoutException"), // timeoutMS, the pool, server selection
+          overloadRule("com.mongodb.MongoExecutionTimeoutException"), // maxTimeMS
+          overloadRule("com.mongodb.MongoSocketReadTimeoutException"),
+          overloadRule(
+              "com.mongodb.MongoTimeoutException"), // timeoutMS, the pool, server selection
 
           // HTTP clients and their pools
-          counts("java.io.InterruptedIOException", Failures::isOkHttpCallTimeout),
-          counts("org.apache.hc.core5.http.ConnectionRequestTimeoutException"),
-          counts("org.apache.http.conn.ConnectTimeoutException"),
-          counts("reactor.netty.internal.shaded.reactor.pool.PoolAcquirePendingLimitException"),
+          overloadRule("java.io.InterruptedIOException", FailureClassifier::isOkHttpCallTimeout),
+          overloadRule("org.apache.hc.core5.http.ConnectionRequestTimeoutException"),
+          overloadRule("org.apache.http.conn.ConnectTimeoutException"),
+          overloadRule(
+              "reactor.netty.internal.shaded.reactor.pool.PoolAcquirePendingLimitException"),
 
           // Responses
-          counts("feign.FeignException$GatewayTimeout"),
-          counts("feign.FeignException$ServiceUnavailable"),
-          counts(REST + "$GatewayTimeout"),
-          counts(REST + "$ServiceUnavailable"),
-          counts(WEB_CLIENT + "$GatewayTimeout"),
-          counts(WEB_CLIENT + "$ServiceUnavailable"),
-          countsGrpc("DEADLINE_EXCEEDED"),
-          countsGrpc("UNAVAILABLE"));
+          overloadRule("feign.FeignException$GatewayTimeout"),
+          overloadRule("feign.FeignException$ServiceUnavailable"),
+          overloadRule(REST + "$GatewayTimeout"),
+          overloadRule(REST + "$ServiceUnavailable"),
+          overloadRule(WEB_CLIENT + "$GatewayTimeout"),
+          overloadRule(WEB_CLIENT + "$ServiceUnavailable"),
+          grpcOverloadRule("DEADLINE_EXCEEDED"),
+          grpcOverloadRule("UNAVAILABLE"));
 
   /** Warnings omit these types, because listing one as an overload would match every failure. */
   private static final List<String> WRAPPERS =
@@ -89,7 +93,7 @@ public final class Failures {
           "org.springframework.cache.Cache$ValueRetrievalException",
           "org.springframework.cache.interceptor.CacheOperationInvoker$ThrowableWrapper");
 
-  private record Rule(boolean counts, Predicate<Throwable> matches) {}
+  private record Rule(boolean meansOverload, Predicate<Throwable> matches) {}
 
   /**
    * What the engine needs to know about a failed load.
@@ -101,11 +105,12 @@ public final class Failures {
    */
   record Classification(Throwable thrown, boolean overload, boolean denied, List<String> types) {}
 
-  private Failures() {}
+  private FailureClassifier() {}
 
   static Classification classify(Throwable failure, List<Class<? extends Throwable>> added) {
     List<Throwable> causes = causes(failure);
-    boolean denied = causes.stream().anyMatch(cause -> typeOf(cause, Failures::isSecurity) != null);
+    boolean denied =
+        causes.stream().anyMatch(cause -> typeOf(cause, FailureClassifier::isSecurity) != null);
     List<String> types =
         causes.stream()
             .map(cause -> cause.getClass().getName())
@@ -134,7 +139,7 @@ public final class Failures {
     for (Throwable cause : causes) {
       for (Rule rule : RULES) {
         if (rule.matches.test(cause)) {
-          if (!rule.counts) {
+          if (!rule.meansOverload) {
             return false;
           }
           counts = true;
@@ -145,39 +150,39 @@ public final class Failures {
     return counts;
   }
 
-  private static Rule counts(String type) {
-    return counts(type, cause -> true);
+  private static Rule overloadRule(String type) {
+    return overloadRule(type, cause -> true);
   }
 
-  private static Rule counts(String type, Predicate<Throwable> condition) {
+  private static Rule overloadRule(String type, Predicate<Throwable> condition) {
     return new Rule(true, cause -> typeOf(cause, type::equals) != null && condition.test(cause));
   }
 
   /** Matches an SQL state together with an error code, because codes differ between vendors. */
-  private static Rule countsSql(String state, Integer code) {
+  private static Rule sqlOverloadRule(String state, Integer code) {
     return new Rule(
         true,
         cause ->
             state.equals(sqlState(cause))
-                && (code.equals(get(cause, SQL, "getErrorCode"))
-                    || code.equals(get(cause, R2DBC, "getErrorCode"))));
+                && (code.equals(invokeGetter(cause, SQL, "getErrorCode"))
+                    || code.equals(invokeGetter(cause, R2DBC, "getErrorCode"))));
   }
 
-  private static Rule countsGrpc(String code) {
+  private static Rule grpcOverloadRule(String code) {
     return new Rule(
         true, cause -> hasGrpcCode(cause, GRPC, code) || hasGrpcCode(cause, GRPC_UNCHECKED, code));
   }
 
   private static boolean hasGrpcCode(Throwable failure, String type, String code) {
-    Object status = get(failure, type, "getStatus");
+    Object status = invokeGetter(failure, type, "getStatus");
     return status != null
-        && get(status, "io.grpc.Status", "getCode") instanceof Enum<?> actual
+        && invokeGetter(status, "io.grpc.Status", "getCode") instanceof Enum<?> actual
         && actual.name().equals(code);
   }
 
   private static @Nullable Object sqlState(Throwable failure) {
-    Object state = get(failure, SQL, "getSQLState");
-    return state != null ? state : get(failure, R2DBC, "getSqlState");
+    Object state = invokeGetter(failure, SQL, "getSQLState");
+    return state != null ? state : invokeGetter(failure, R2DBC, "getSqlState");
   }
 
   /**
@@ -238,7 +243,8 @@ public final class Failures {
       if (cause != null) {
         all.add(cause);
       }
-      if (get(all.get(i), FAILED_ROLLBACK, "getApplicationException") instanceof Throwable hidden) {
+      if (invokeGetter(all.get(i), FAILED_ROLLBACK, "getApplicationException")
+          instanceof Throwable hidden) {
         all.add(hidden);
       }
     }
@@ -254,7 +260,7 @@ public final class Failures {
   }
 
   /** Calls a getter of the named type. Returns null if the object has another type. */
-  private static @Nullable Object get(Object object, String typeName, String getter) {
+  private static @Nullable Object invokeGetter(Object object, String typeName, String getter) {
     Class<?> type = typeOf(object, typeName::equals);
     try {
       return type == null ? null : type.getMethod(getter).invoke(object);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Sends one request to several servers concurrently. For each server, the listener gets one reply,
  * failure or timeout. Replies that arrive after a timeout or after the round are reported as late.
  */
-final class Round<T> {
+final class RedlockRound<T> {
   /** Receives the results of a round, in serialized tasks. */
   interface Listener<T> {
     /** Receives a server's result, which is either a reply or an error. */
@@ -41,7 +41,7 @@ final class Round<T> {
   private Environment.@Nullable Timer timer;
   private boolean ended;
 
-  Round(
+  RedlockRound(
       Serial serial,
       Environment environment,
       Collection<RedlockServer> servers,

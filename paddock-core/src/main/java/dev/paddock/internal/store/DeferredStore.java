@@ -4,9 +4,9 @@
  */
 package dev.paddock.internal.store;
 
-import dev.paddock.internal.Opening;
+import dev.paddock.internal.RetryingStoreOpener;
 import dev.paddock.internal.Wording;
-import dev.paddock.internal.async.NoHints;
+import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
@@ -43,12 +43,12 @@ import org.jspecify.annotations.Nullable;
  * first attempt to end. If it fails, they fail immediately and without effect until the store is
  * open. Thread-safe.
  */
-public final class LateStore implements FillStore {
-  private final Opening<FillStore> opening;
+public final class DeferredStore implements FillStore {
+  private final RetryingStoreOpener<FillStore> opening;
   private final Environment env;
   private final boolean adopted;
 
-  private LateStore(Opening<FillStore> opening, Environment env, boolean adopted) {
+  private DeferredStore(RetryingStoreOpener<FillStore> opening, Environment env, boolean adopted) {
     this.adopted = adopted;
     this.opening = opening;
     this.env = env;
@@ -59,18 +59,19 @@ public final class LateStore implements FillStore {
    * BackgroundStoreFactory} always gets a proxy, which opens the store on demand.
    */
   public static FillStore open(StoreFactory factory, Environment env, StoreOptions options) {
-    Wording wording = Wording.ofBuild();
-    Opening<FillStore> opening =
-        new Opening<>(env, () -> wording.open(() -> factory.open(env, options)), FillStore::close);
-    String meanwhile = wording.outage();
+    Wording wording = Wording.current();
+    RetryingStoreOpener<FillStore> opening =
+        new RetryingStoreOpener<>(
+            env, () -> wording.open(() -> factory.open(env, options)), FillStore::close);
+    String meanwhile = wording.outageDescription();
     if (factory instanceof BackgroundStoreFactory background) {
-      opening.onDemand(meanwhile);
-      background.setOpener(opening::demand);
+      opening.openOnDemand(meanwhile);
+      background.setOpener(opening::startIfDeferred);
     } else {
       opening.openOrRetry(meanwhile);
     }
     FillStore store = opening.opened();
-    return store == null ? new LateStore(opening, env, false) : store;
+    return store == null ? new DeferredStore(opening, env, false) : store;
   }
 
   private @Nullable FillStore opened() {
@@ -80,7 +81,7 @@ public final class LateStore implements FillStore {
 
   @Override
   public FillStore adopted() {
-    return new LateStore(opening, env, true);
+    return new DeferredStore(opening, env, true);
   }
 
   /** Returns true if the store opens on demand and has not been needed yet. */
@@ -93,7 +94,7 @@ public final class LateStore implements FillStore {
   }
 
   private <T> CompletionStage<T> withStore(Function<FillStore, CompletionStage<T>> operation) {
-    CompletableFuture<Boolean> first = opening.demand();
+    CompletableFuture<Boolean> first = opening.startIfDeferred();
     if (!first.isDone()) {
       return first.thenCompose(ended -> withStore(operation));
     }
@@ -183,13 +184,13 @@ public final class LateStore implements FillStore {
   public HintSubscription watch(byte[] space, ChangeListener listener) {
     FillStore store = opened();
     // The subscriber sees a failed subscription, and retries later.
-    return store == null ? NoHints.INSTANCE : store.watch(space, listener);
+    return store == null ? NoOpSubscription.INSTANCE : store.watch(space, listener);
   }
 
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
     FillStore store = opened();
-    return store == null ? NoHints.INSTANCE : store.subscribe(key, onHint);
+    return store == null ? NoOpSubscription.INSTANCE : store.subscribe(key, onHint);
   }
 
   @Override
@@ -250,7 +251,7 @@ public final class LateStore implements FillStore {
 
   @Override
   public void close() {
-    FillStore store = adopted ? null : opening.end();
+    FillStore store = adopted ? null : opening.stopRetrying();
     if (store != null) {
       store.close();
     }

@@ -10,7 +10,7 @@ import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.Otherwise;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.load.Fallbacks.Reason;
-import dev.paddock.internal.load.WaitPolicy.Next;
+import dev.paddock.internal.load.WaitPolicy.NextStep;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * The ways in which a flight ends a caller's wait: with a value, with a failure, or by sending it
  * to another flight. Has no state, and runs in the flight's serialized tasks.
  */
-final class Answers<K, V> {
+final class CallerResponder<K, V> {
   private final FlightTable<K, V> table;
   private final StoreKey key;
   private final Callers<K, V> callers;
   private final Supplier<StoreCondition> store;
 
-  Answers(
+  CallerResponder(
       FlightTable<K, V> table,
       StoreKey key,
       Callers<K, V> callers,
@@ -65,7 +65,7 @@ final class Answers<K, V> {
     if (call == load.loadingCall) {
       call.answer(LoadedValue.lookup(load.run().value()));
     } else if (!load.isSharedWith(call)) {
-      dismiss(call, Next.ALONE, Ending.UNSTORED);
+      redirect(call, NextStep.ALONE, UnstoredOutcome.UNSTORED);
     } else {
       table.share(call, load.result());
     }
@@ -91,7 +91,7 @@ final class Answers<K, V> {
       table.loadAlone(call, FlightMode.DEGRADED);
     } else {
       if (!table.fallbacks.hasFallback(call)) {
-        table.waiting.warnings.exceededMaxWait(call);
+        table.waitPolicy.warnings.exceededMaxWait(call);
       }
       table.fallbacks.answer(call, Reason.MAX_WAIT, retryAfter, null);
     }
@@ -103,9 +103,9 @@ final class Answers<K, V> {
    */
   void endFutileWaits() {
     for (Call<K, V> call : callers.all()) {
-      if (table.waiting.stopsWaitingForPermit(call) && callers.remove(call)) {
+      if (table.waitPolicy.stopsWaitingForPermit(call) && callers.remove(call)) {
         callers.endWait(call, WaitEnd.TIMED_OUT);
-        table.fallbacks.refusePermit(call, table.waiting.recent.failureFor(call));
+        table.fallbacks.refusePermit(call, table.waitPolicy.recentUnstored.failureFor(call));
       }
     }
   }
@@ -121,17 +121,18 @@ final class Answers<K, V> {
   /**
    * Applies the {@link WaitPolicy} after other flights' loads have ended without storing a value.
    *
-   * @param tally how those loads have ended; see {@link Ending}
+   * @param tally how those loads have ended; see {@link UnstoredOutcome}
    * @param granted whether this flight has the lease now, so that one caller can load here
    */
-  void afterOtherFlights(long tally, long loadNanos, boolean granted) {
+  void onOtherLoadsStoredNothing(long tally, long loadNanos, boolean granted) {
     // Process OVERLOADED first, so that any other outcome resets the key's overloaded state.
-    for (Ending ending : List.of(Ending.OVERLOADED, Ending.FAILED, Ending.UNSTORED)) {
+    for (UnstoredOutcome ending :
+        List.of(UnstoredOutcome.OVERLOADED, UnstoredOutcome.FAILED, UnstoredOutcome.UNSTORED)) {
       long loads = ending.countIn(tally);
       if (loads > 0) {
         List<Call<K, V>> waiters =
-            callers.all().stream().filter(call -> !table.waiting.sharesUncached(call)).toList();
-        table.waiting.onNothingStored(
+            callers.all().stream().filter(call -> !table.waitPolicy.sharesUncached(call)).toList();
+        table.waitPolicy.onNothingStored(
             key,
             ending,
             loads,
@@ -142,7 +143,7 @@ final class Answers<K, V> {
                   granted && next.alone() && call == waiters.get(waiters.size() - 1);
               if (!loadsHere && !next.retries()) {
                 callers.remove(call);
-                dismiss(call, next, ending);
+                redirect(call, next, ending);
               }
             });
       }
@@ -150,44 +151,45 @@ final class Answers<K, V> {
   }
 
   /** Lets the callers of a finished flight retry together, or load for themselves. */
-  void afterFailure(LoadAttempt<K, V> load, @Nullable Ending ending, List<Call<K, V>> waiters) {
+  void afterFailure(
+      LoadAttempt<K, V> load, @Nullable UnstoredOutcome ending, List<Call<K, V>> waiters) {
     waiters.forEach(call -> callers.endWait(call, WaitEnd.FAILED));
-    waiters.removeIf(Call::isGone);
+    waiters.removeIf(Call::hasEnded);
     List<Call<K, V>> again = new ArrayList<>();
-    BiConsumer<Call<K, V>, Next> then =
+    BiConsumer<Call<K, V>, NextStep> then =
         (call, next) -> {
           if (next.retries()) {
             again.add(call);
           } else {
-            dismiss(call, next, Ending.FAILED);
+            redirect(call, next, UnstoredOutcome.FAILED);
           }
         };
     if (ending != null) {
-      table.waiting.onNothingStored(key, ending, 0, load.loadNanos(), waiters, then);
+      table.waitPolicy.onNothingStored(key, ending, 0, load.loadNanos(), waiters, then);
     } else {
       for (Call<K, V> call : waiters) {
-        then.accept(call, call.history().hasRetried() ? Next.ALONE : Next.RETRY);
+        then.accept(call, call.history().hasRetried() ? NextStep.ALONE : NextStep.RETRY);
         call.history().markRetried();
       }
     }
     if (!again.isEmpty()) {
-      table.enter(again, false);
+      table.joinOrStart(again, false);
     }
   }
 
   /** Gives a caller that was removed from the flight a failure, a stale value or another load. */
-  void dismiss(Call<K, V> call, Next next, Ending ending) {
-    callers.endWait(call, ending == Ending.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
+  void redirect(Call<K, V> call, NextStep next, UnstoredOutcome ending) {
+    callers.endWait(call, ending == UnstoredOutcome.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
     if (store.get() == StoreCondition.FAILED) {
-      call.next.onStoreFailed();
+      call.nextAttempt.onStoreFailed();
     }
-    if (table.waiting.sharesUncached(call)) {
+    if (table.waitPolicy.sharesUncached(call)) {
       // Callers of the Cache API keep sharing one load, even if an annotated method uses the same
       // key.
       table.reads.startOver(List.of(call));
     } else if (next.failure() != null) {
-      table.fallbacks.offer(call, next.failure(), () -> table.loadWithoutWaiting(call));
-    } else if (ending == Ending.UNSTORED || !table.fallbacks.serveStale(call)) {
+      table.fallbacks.shareTimeout(call, next.failure(), () -> table.loadWithoutWaiting(call));
+    } else if (ending == UnstoredOutcome.UNSTORED || !table.fallbacks.serveStale(call)) {
       table.loadWithoutWaiting(call);
     }
   }

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * may have come after an invalidation. It needs <em>proof</em> that there was none: the reply to a
  * command that was sent after it came.
  */
-final class Settlement<K, V> {
+final class LoadCompletion<K, V> {
   /** The minimum pause between two refreshes whose values cannot be stored. */
-  private static final long UNSTORED_MILLIS = 1_000;
+  private static final long MIN_REFRESH_BACKOFF_MILLIS = 1_000;
 
   private final Flight<K, V> flight;
   private final FlightParts<K, V> parts;
@@ -44,7 +44,7 @@ final class Settlement<K, V> {
   /** The late callers that arrived before the fill or the lease check was sent. */
   private final Set<Call<K, V>> awaitingProof = new HashSet<>();
 
-  Settlement(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
+  LoadCompletion(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
     this.flight = flight;
     this.parts = parts;
     this.table = parts.table();
@@ -57,21 +57,22 @@ final class Settlement<K, V> {
 
   /** Stores and shares the loader's result. Returns whether a write was sent to the store. */
   boolean onValue(boolean deferred) {
-    if (load.store.isOutage()) {
+    if (load.storeCondition.isOutage()) {
       load.keepForOutage();
     }
     boolean shared = load.isSharedWith(loadingCall);
     boolean countsAsUnstored = !shared && parts.mode().countsForWaiters();
     if (countsAsUnstored && deferred) {
       // The transaction rolled back, which counts as a failed load.
-      lease.release(Ending.FAILED, 0);
-      parts.answers().afterFailure(load, Ending.FAILED, flight.finish());
+      lease.release(UnstoredOutcome.FAILED, 0);
+      parts.answers().afterFailure(load, UnstoredOutcome.FAILED, flight.finish());
       return false;
     }
     if (shared) {
-      table.waiting.recent.forget(key);
+      table.waitPolicy.recentUnstored.forget(key);
     } else if (countsAsUnstored) {
-      table.waiting.recent.onEnded(key, Ending.UNSTORED, load.loadNanos(), false, false);
+      table.waitPolicy.recentUnstored.onEnded(
+          key, UnstoredOutcome.UNSTORED, load.loadNanos(), false, false);
     }
     FillLease held = lease.get();
     FillRequest request = held == null ? null : load.fillRequest(held);
@@ -82,9 +83,9 @@ final class Settlement<K, V> {
     }
     parts.hedging().onLoaded(load, null);
     if (held != null && shared && !callers.late().isEmpty() && !load.run().isSkipped()) {
-      proveByLease(held);
+      confirmLeaseStillHeld(held);
     } else {
-      lease.release(countsAsUnstored ? Ending.UNSTORED : null, 0);
+      lease.release(countsAsUnstored ? UnstoredOutcome.UNSTORED : null, 0);
       endWithoutProof();
     }
     return false;
@@ -92,7 +93,7 @@ final class Settlement<K, V> {
 
   private void fill(FillLease held, FillRequest request) {
     if (!held.borrowed && flight.state() == FlightState.LOADING) {
-      table.leases.leaseEnded(key, held.leaseMillis(), held.renewals(), held.ranOut());
+      table.leaseSizing.leaseEnded(key, held.leaseMillis(), held.renewals(), held.expiredLocally());
     }
     awaitProof();
     table.writer.fill(
@@ -110,7 +111,7 @@ final class Settlement<K, V> {
     // REFUSED (out of memory) also rules out an invalidation of an adopted key, because the store
     // checks the lease first.
     boolean proven =
-        FillWriter.isProof(outcome)
+        FillWriter.provesNotInvalidated(outcome)
             || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
     // Another client may have deleted the key unnoticed during an unconfirmed load, so callers that
     // joined after it began must ask the store again.
@@ -120,7 +121,7 @@ final class Settlement<K, V> {
   }
 
   /** Checks that the lease is still held, which proves that the key was not invalidated. */
-  private void proveByLease(FillLease held) {
+  private void confirmLeaseStillHeld(FillLease held) {
     awaitProof();
     table.writer.confirmAndRelease(
         key,
@@ -139,8 +140,9 @@ final class Settlement<K, V> {
   private void endWithoutProof() {
     if (callers.isEmpty() && flight.background() != null && flight.state() == FlightState.LOADING) {
       // Pause, or every stale hit would start another refresh whose value can't be stored.
-      flight.goQuiet(
-          Math.max(Limits.millisRoundedUp(table.cache.config().coolDown()), UNSTORED_MILLIS));
+      flight.backOff(
+          Math.max(
+              Limits.millisRoundedUp(table.cache.config().coolDown()), MIN_REFRESH_BACKOFF_MILLIS));
     } else {
       answerCallers(false);
     }
@@ -157,12 +159,12 @@ final class Settlement<K, V> {
     for (Call<K, V> call : callers.late()) {
       boolean shares =
           (proven && awaitingProof.contains(call))
-              || load.needsNoProof(call)
+              || load.mayShareUnconfirmed(call)
               || !load.isSharedWith(call);
       (shares ? served : again).add(call);
     }
     List<Call<K, V>> former =
-        parts.hedging().formerWaiters(call -> proven || load.needsNoProof(call));
+        parts.hedging().formerWaiters(call -> proven || load.mayShareUnconfirmed(call));
     flight.finish();
     for (Call<K, V> call : served) {
       parts.answers().deliver(load, call);
@@ -171,17 +173,17 @@ final class Settlement<K, V> {
         .filter(load::isSharedWith)
         .forEach(call -> table.share(call, load.result(), () -> {}));
     for (Call<K, V> call : again) {
-      if (load.store == StoreCondition.FAILED) {
-        call.next.onStoreFailed();
+      if (load.storeCondition == StoreCondition.FAILED) {
+        call.nextAttempt.onStoreFailed();
       }
-      call.next.expectMiss(load.run().isSkipped());
+      call.nextAttempt.expectMiss(load.run().isSkipped());
       call.history().addLoad();
     }
     parts.answers().startOver(again);
   }
 
   /** Settles a load whose loader has thrown. */
-  void onFailure(Failures.Classification classified) {
+  void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
     // RefreshSchedule backs off early refreshes, because a backoff in the store could outlast the
@@ -190,12 +192,15 @@ final class Settlement<K, V> {
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
             ? Duration.ZERO
             : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
-    Duration retryAfter = lease.isPresent() || load.store.isOutage() ? coolDown : Duration.ZERO;
+    Duration retryAfter =
+        lease.isPresent() || load.storeCondition.isOutage() ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
     // A configured failure backoff replaces the WaitPolicy's handling of failures.
-    Ending ending =
-        coolDown.isZero() && mode.countsForWaiters() && !table.waiting.sharesUncached(loadingCall)
-            ? table.waiting.recordFailure(loadingCall, classified, load.loadNanos())
+    UnstoredOutcome ending =
+        coolDown.isZero()
+                && mode.countsForWaiters()
+                && !table.waitPolicy.sharesUncached(loadingCall)
+            ? table.waitPolicy.recordFailure(loadingCall, classified, load.loadNanos())
             : null;
     lease.release(ending, Limits.millisRoundedUp(coolDown));
     List<Call<K, V>> all = flight.finish();
@@ -211,7 +216,8 @@ final class Settlement<K, V> {
       callers.endWait(call, stale ? WaitEnd.ANSWERED : WaitEnd.FAILED);
       if (stale
           || call == loadingCall
-          || (table.waiting.sharesUncached(call) && table.waiting.sharesUncached(loadingCall))) {
+          || (table.waitPolicy.sharesUncached(call)
+              && table.waitPolicy.sharesUncached(loadingCall))) {
         table.fallbacks.answer(
             call,
             call == loadingCall ? Reason.OWN_LOAD_FAILED : Reason.LOAD_FAILED,

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <S> the type of the store, or of an object that wraps it
  */
-public final class Opening<S> {
+public final class RetryingStoreOpener<S> {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -43,14 +43,14 @@ public final class Opening<S> {
    *
    * @param discard closes a store that finishes opening after this opener has stopped
    */
-  public Opening(Environment env, Supplier<S> open, Consumer<S> discard) {
+  public RetryingStoreOpener(Environment env, Supplier<S> open, Consumer<S> discard) {
     this.env = env;
     this.open = open;
     this.discard = discard;
   }
 
   /** Opens the store on this thread, without retrying. */
-  public void now() {
+  public void openNow() {
     opened = open.get();
   }
 
@@ -61,18 +61,18 @@ public final class Opening<S> {
    */
   public void openOrRetry(String outageText) {
     try {
-      now();
+      openNow();
     } catch (StoreException e) {
       onFirstFailure(e, outageText);
     }
   }
 
   /**
-   * Opens the store in the background when it is first {@linkplain #demand needed}.
+   * Opens the store in the background when it is first {@linkplain #startIfDeferred needed}.
    *
    * @param outageText sentences for the log, which say how calls behave without the store
    */
-  public void onDemand(String outageText) {
+  public void openOnDemand(String outageText) {
     firstAttempt = new CompletableFuture<>();
     deferred.set(
         () -> {
@@ -92,7 +92,7 @@ public final class Opening<S> {
    * Opens the store in the background, and retries without logging. Use it for one of several
    * servers, whose failure is already reported by the operations that need it.
    */
-  public void quietly() {
+  public void openQuietly() {
     firstAttempt = new CompletableFuture<>();
     try {
       env.executor().execute(this::tryQuietly);
@@ -106,7 +106,7 @@ public final class Opening<S> {
    * Starts the first attempt to open the store if it was deferred. The future completes when that
    * attempt ends, and never fails.
    */
-  public CompletableFuture<Boolean> demand() {
+  public CompletableFuture<Boolean> startIfDeferred() {
     Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
     if (attempt != null) {
       try {
@@ -252,7 +252,7 @@ public final class Opening<S> {
   }
 
   /** Stops retrying. Returns the store if it is open, and the caller must then close it. */
-  public @Nullable S end() {
+  public @Nullable S stopRetrying() {
     lock.lock();
     try {
       closed = true;

@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
  * sweep finds a row that commits later than that after its insert, or the first rows of a state
  * that only other relays have used.
  */
-final class OutboxHeads {
+final class NextDueRowFinder {
   private static final long LOOK_BACK_MILLIS = 10_000;
-  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
+  private static final long SLOW_SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
   private static final long PAUSE_TO_SWEEP_RATIO = 2_000;
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int MAX_EMPTY_STATES = 32;
@@ -42,7 +42,7 @@ final class OutboxHeads {
   private long lastSweepCostNanos;
   private long pauseNanos;
 
-  OutboxHeads(OutboxStore store, Environment env) {
+  NextDueRowFinder(OutboxStore store, Environment env) {
     this.store = store;
     this.env = env;
     this.lastSweepNanos = env.nanoTime();
@@ -64,7 +64,7 @@ final class OutboxHeads {
   }
 
   /** Notes that this relay has moved rows to a state. */
-  void expect(long state, long nowMillis) {
+  void trackState(long state, long nowMillis) {
     searchStarts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
@@ -84,7 +84,9 @@ final class OutboxHeads {
     long confirmed = Math.min(cost, lastSweepCostNanos);
     lastSweepCostNanos = cost;
     pauseNanos =
-        confirmed < SLOW_NANOS ? 0 : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
+        confirmed < SLOW_SWEEP_NANOS
+            ? 0
+            : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
     return heads;
   }
 

@@ -24,9 +24,9 @@ import org.springframework.util.ReflectionUtils;
  * server or database changes. Other instances may cache in the new database, so evictions, replays
  * and the outbox must reach it.
  */
-final class FollowingStore {
+final class AddressFollowingStore {
   private final FillStore originalStore;
-  private final Repointing repointing;
+  private final AddressChangeDetector repointing;
   private final Supplier<CompletionStage<? extends FillStore>> opener;
   private final AtomicReference<CompletableFuture<FillStore>> factoryStore =
       new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
@@ -35,9 +35,9 @@ final class FollowingStore {
       view(MarkerStore.class, store -> requireNonNull(store.markers()));
   private volatile boolean closed;
 
-  private FollowingStore(
+  private AddressFollowingStore(
       FillStore originalStore,
-      Repointing repointing,
+      AddressChangeDetector repointing,
       Supplier<CompletionStage<? extends FillStore>> opener) {
     this.originalStore = originalStore;
     this.repointing = repointing;
@@ -46,9 +46,9 @@ final class FollowingStore {
 
   static FillStore of(
       FillStore originalStore,
-      Repointing repointing,
+      AddressChangeDetector repointing,
       Supplier<CompletionStage<? extends FillStore>> opener) {
-    return new FollowingStore(originalStore, repointing, opener)
+    return new AddressFollowingStore(originalStore, repointing, opener)
         .view(FillStore.class, store -> store);
   }
 
@@ -70,10 +70,10 @@ final class FollowingStore {
       case "close" -> {
         closed = true;
         originalStore.close();
-        yield attempt().thenAccept(FillStore::close);
+        yield latestOpenAttempt().thenAccept(FillStore::close);
       }
       default ->
-          closed || !repointing.hasHappened()
+          closed || !repointing.hasAddressChanged()
               ? ReflectionUtils.invokeMethod(method, part.apply(originalStore), args)
               : invokeOnFactoryStore(part, proxy, method, args);
     };
@@ -90,7 +90,8 @@ final class FollowingStore {
                       requireNonNull(
                           ReflectionUtils.invokeMethod(method, part.apply(store), args)));
     }
-    FillStore store = attempt().exceptionally(failure -> originalStore).getNow(originalStore);
+    FillStore store =
+        latestOpenAttempt().exceptionally(failure -> originalStore).getNow(originalStore);
     // A synchronous method cannot wait for the new connection. Until then, use its default
     // implementation, or else the old store, which then only supplies clocks and subscriptions.
     return store.equals(originalStore) && method.isDefault()
@@ -98,13 +99,13 @@ final class FollowingStore {
         : ReflectionUtils.invokeMethod(method, part.apply(store), args);
   }
 
-  private CompletableFuture<FillStore> attempt() {
+  private CompletableFuture<FillStore> latestOpenAttempt() {
     return requireNonNull(factoryStore.get());
   }
 
   /** Opens the store on the factory's connections, unless it is already open or opening. */
   private CompletableFuture<FillStore> open() {
-    CompletableFuture<FillStore> last = attempt();
+    CompletableFuture<FillStore> last = latestOpenAttempt();
     if (last.isCompletedExceptionally()) {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
       if (factoryStore.compareAndSet(
@@ -113,6 +114,6 @@ final class FollowingStore {
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);
       }
     }
-    return attempt();
+    return latestOpenAttempt();
   }
 }

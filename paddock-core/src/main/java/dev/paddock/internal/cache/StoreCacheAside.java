@@ -38,14 +38,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Cache-aside in plain Java: the application's commands go through the engine's own store. */
-public final class StoreAside<V> implements Deleter {
+public final class StoreCacheAside<V> implements Deleter {
   private final CacheEngine<?, ?> cache;
   private final EngineContext engine;
   private final Gateway gateway;
   private final Codec<V> codec;
   private final boolean hasMaxWait;
 
-  private StoreAside(CacheEngine<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
+  private StoreCacheAside(CacheEngine<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
     this.cache = cache;
     this.engine = cache.parts.engine();
     this.gateway = engine.gateway();
@@ -56,7 +56,7 @@ public final class StoreAside<V> implements Deleter {
   /** Wraps a cache that {@link Engine#openAdopted} has built. */
   public static <V> CacheAside<String, V> of(
       Cache<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
-    StoreAside<V> aside = new StoreAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
+    StoreCacheAside<V> aside = new StoreCacheAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
     return new DefaultCacheAside<>(aside::key);
   }
 
@@ -71,10 +71,10 @@ public final class StoreAside<V> implements Deleter {
     return StoreKey.of(cache.parts.space().prefix(), key);
   }
 
-  private <T> CompletableFuture<@Nullable T> ask(
+  private <T> CompletableFuture<@Nullable T> sendCommand(
       String operation, StoreKey key, Supplier<CompletionStage<T>> command) {
     CompletableFuture<@Nullable T> result = new CompletableFuture<>();
-    gateway.ask(
+    gateway.callIfAvailable(
         cache.name(),
         operation,
         key,
@@ -108,7 +108,7 @@ public final class StoreAside<V> implements Deleter {
   @Override
   public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
     StoreKey storeKey = storeKey(key);
-    return ask("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
+    return sendCommand("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
   }
 
   /** Revokes the leases by deleting their keys, which the caller is about to delete anyway. */
@@ -124,32 +124,35 @@ public final class StoreAside<V> implements Deleter {
                 .toList();
           }
         };
-    return sweep(pattern, true, due);
+    return scanAndDelete(pattern, true, due);
   }
 
   @Override
   public CompletableFuture<?> deleteAll(byte[] pattern, Sweep sweep) {
-    return sweep(pattern, false, sweep);
+    return scanAndDelete(pattern, false, sweep);
   }
 
-  private CompletableFuture<@Nullable Void> sweep(byte[] pattern, boolean leased, Sweep sweep) {
+  private CompletableFuture<@Nullable Void> scanAndDelete(
+      byte[] pattern, boolean leased, Sweep sweep) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    sweep(storeKey(pattern), leased, sweep, null, done);
+    scanAndDelete(storeKey(pattern), leased, sweep, null, done);
     return done;
   }
 
   /** Deletes one page and starts the next. A chain of futures would grow with the database. */
-  private void sweep(
+  private void scanAndDelete(
       StoreKey pattern,
       boolean leased,
       Sweep sweep,
       @Nullable String cursor,
       CompletableFuture<@Nullable Void> done) {
     var unused =
-        ask("SCAN", pattern, () -> gateway.store().scan(pattern, leased, cursor))
+        sendCommand("SCAN", pattern, () -> gateway.store().scan(pattern, leased, cursor))
             .thenCompose(
                 page ->
-                    delete(sweep.beginBatch(KeyWriter.withoutOwn(requireNonNull(page).keys())))
+                    delete(
+                            sweep.beginBatch(
+                                KeyWriter.withoutPaddockKeys(requireNonNull(page).keys())))
                         .whenComplete((deleted, failure) -> sweep.endBatch())
                         .thenApply(deleted -> page))
             .whenComplete(
@@ -159,7 +162,7 @@ public final class StoreAside<V> implements Deleter {
                   } else if (requireNonNull(page).next() == null) {
                     done.complete(null);
                   } else {
-                    sweep(pattern, leased, sweep, page.next(), done);
+                    scanAndDelete(pattern, leased, sweep, page.next(), done);
                   }
                 });
   }
@@ -227,7 +230,8 @@ public final class StoreAside<V> implements Deleter {
     }
 
     private @Nullable ReadReply readBytes() {
-      ReadReply reply = await(ask("GET", storeKey, () -> gateway.store().readHere(storeKey)));
+      ReadReply reply =
+          await(sendCommand("GET", storeKey, () -> gateway.store().readHere(storeKey)));
       if (reply instanceof ReadReply.Unreadable) {
         throw AsideKey.wrongType(StoreKey.of(bytes), null);
       }
@@ -245,7 +249,7 @@ public final class StoreAside<V> implements Deleter {
     }
 
     @Override
-    public <T extends @Nullable Object> T guarded(Supplier<T> read) {
+    public <T extends @Nullable Object> T withCircuitBreaker(Supplier<T> read) {
       try {
         return read.get();
       } catch (StoreException e) {
@@ -276,7 +280,7 @@ public final class StoreAside<V> implements Deleter {
       // The store ignores the TTL argument, and uses the one in the payload.
       PutOutcome outcome =
           await(
-              ask(
+              sendCommand(
                   "PUT",
                   storeKey,
                   () -> gateway.store().put(storeKey, entry, 1, gateway.timeoutMillis())));
@@ -289,27 +293,27 @@ public final class StoreAside<V> implements Deleter {
 
     @Override
     public void delete() {
-      await(StoreAside.this.delete(bytes, null));
+      await(StoreCacheAside.this.delete(bytes, null));
     }
 
     @Override
     public void delete(List<KeyWriter<V>> keys) {
-      await(StoreAside.this.delete(keys.stream().map(each -> ((Writer) each).bytes).toList()));
+      await(StoreCacheAside.this.delete(keys.stream().map(each -> ((Writer) each).bytes).toList()));
     }
 
     @Override
     public void deleteMatching() {
-      await(sweep(bytes, false, new Sweep() {}));
+      await(scanAndDelete(bytes, false, new Sweep() {}));
     }
 
     @Override
     public Deleter deleter() {
-      return StoreAside.this;
+      return StoreCacheAside.this;
     }
 
     @Override
     public void revokeInBackground(List<KeyRange> ranges) {
-      Coordinator.of(cache).writes().fence(ranges, deleter(), OpenLoad.grants());
+      Coordinator.of(cache).writes().revokeLeases(ranges, deleter(), OpenLoad.grants());
     }
   }
 }

@@ -7,8 +7,8 @@ package dev.paddock.internal.adopt;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.adopt.Clear.State;
 import dev.paddock.internal.adopt.KeyWrite.ReadGuard;
+import dev.paddock.internal.adopt.PendingClear.State;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.load.CacheParts;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * Redis client is still working on. Thread-safe.
  */
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
-final class Ledger {
+final class UnconfirmedWrites {
   private static final int MAX_CLEARS = 1_000;
   private static final int MAX_EXEMPT_KEYS = 100_000;
   private static final CompletableFuture<Boolean> IDLE = completedFuture(true);
@@ -60,14 +60,14 @@ final class Ledger {
 
   private final ShortLock lock = new ShortLock();
   private final Map<KeyRange, KeyWrite> keys = new ConcurrentHashMap<>();
-  private final List<Clear> clears = new CopyOnWriteArrayList<>();
+  private final List<PendingClear> clears = new CopyOnWriteArrayList<>();
 
   /** The background command that is changing each key's value. */
-  private final Map<KeyRange, CompletableFuture<Boolean>> sending = new HashMap<>();
+  private final Map<KeyRange, CompletableFuture<Boolean>> commandsInFlight = new HashMap<>();
 
   private long sequence;
 
-  Ledger(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replay) {
+  UnconfirmedWrites(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replay) {
     this.cache = cache;
     this.replay = replay;
     this.capacity = cache.config().maxQueuedInvalidations();
@@ -88,7 +88,7 @@ final class Ledger {
     }
   }
 
-  private void run(Runnable steps) {
+  private void runLocked(Runnable steps) {
     lock.lock();
     try {
       steps.run();
@@ -102,7 +102,7 @@ final class Ledger {
   }
 
   /** Returns a future that completes when all running attempts have ended. */
-  CompletableFuture<?> attempts() {
+  CompletableFuture<?> whenAttemptsEnd() {
     return withLock(
         () ->
             CompletableFuture.allOf(
@@ -122,7 +122,7 @@ final class Ledger {
   }
 
   /** Returns the background and queued clears, except those through a custom writer. */
-  List<Clear> unconfirmedClears() {
+  List<PendingClear> unconfirmedClears() {
     return withLock(
         () ->
             clears.stream()
@@ -143,7 +143,7 @@ final class Ledger {
           if (isCleared(key)) {
             write.guard = ReadGuard.DISTRUST;
           }
-          for (Clear clear : clears) {
+          for (PendingClear clear : clears) {
             if (clear.state != State.REVOKING && clear.matches(key)) {
               clear.hasLaterPut |= isPut;
               exemptKey(clear, key, !isPut);
@@ -168,11 +168,11 @@ final class Ledger {
   }
 
   /** Exempts a key from a clear. A clear with too many exemptions is no longer tracked. */
-  private void exemptKey(Clear clear, KeyRange key, boolean revoked) {
+  private void exemptKey(PendingClear clear, KeyRange key, boolean revoked) {
     if (clear.covers(key)) {
-      clear.exempt.put(key, revoked);
+      clear.exemptKeys.put(key, revoked);
     }
-    if (clear.exempt.size() > MAX_EXEMPT_KEYS) {
+    if (clear.exemptKeys.size() > MAX_EXEMPT_KEYS) {
       clears.remove(clear);
       if (clear.state == State.QUEUED) {
         giveUp(clear);
@@ -185,7 +185,7 @@ final class Ledger {
     return withLock(
         () -> {
           KeyWrite current = keys.get(key);
-          for (Clear clear : clears) {
+          for (PendingClear clear : clears) {
             if (clear.guardsReads()
                 && clear.covers(key)
                 && (current == null || current.sequence < clear.sequence)) {
@@ -208,7 +208,7 @@ final class Ledger {
     return withLock(
         () -> {
           Deleter found = null;
-          for (Clear clear : clears) {
+          for (PendingClear clear : clears) {
             if (clear.state == State.REVOKING && clear.covers(key)) {
               exemptKey(clear, key, true);
               found = clear.deleter;
@@ -239,7 +239,7 @@ final class Ledger {
    * Decides whether a write may be sent now. A later eviction does not supersede an earlier one
    * that is ready, or a steady stream of evictions would never delete the key.
    */
-  SendDecision decide(KeyWrite write) {
+  SendDecision decideSend(KeyWrite write) {
     return withLock(
         () -> {
           KeyWrite latest = keys.get(write.key);
@@ -253,22 +253,22 @@ final class Ledger {
           if (!busy.isDone()) {
             return new SendDecision.Wait(busy);
           }
-          sending.put(write.key, new CompletableFuture<>());
+          commandsInFlight.put(write.key, new CompletableFuture<>());
           return new SendDecision.Send();
         });
   }
 
   void onSent(KeyWrite write) {
-    requireNonNull(withLock(() -> sending.remove(write.key))).complete(true);
+    requireNonNull(withLock(() -> commandsInFlight.remove(write.key))).complete(true);
   }
 
   /** Completes when the background commands that are changing a key's value have ended. */
   CompletableFuture<?> runningCommands(KeyRange key) {
     return withLock(
         () -> {
-          CompletableFuture<?> busy = sending.getOrDefault(key, IDLE);
-          for (Clear clear : clears) {
-            if (clear.batch.test(key)) {
+          CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, IDLE);
+          for (PendingClear clear : clears) {
+            if (clear.inCurrentBatch.test(key)) {
               busy = CompletableFuture.allOf(busy, clear.batchEnded);
             }
           }
@@ -276,8 +276,8 @@ final class Ledger {
         });
   }
 
-  void succeeded(KeyWrite write) {
-    run(
+  void recordSuccess(KeyWrite write) {
+    runLocked(
         () -> {
           if (keys.remove(write.key, write)) {
             if (write.startedByReader) {
@@ -291,7 +291,7 @@ final class Ledger {
   }
 
   /** Records a failed write, and queues a replay if needed. Returns false if the queue is full. */
-  boolean failed(KeyWrite write, @Nullable String digest, Throwable failure) {
+  boolean recordFailure(KeyWrite write, @Nullable String digest, Throwable failure) {
     return withLock(
         () -> {
           KeyWrite latest = keys.get(write.key);
@@ -315,10 +315,10 @@ final class Ledger {
   // ---------------------------------------------------------------- clears
 
   /** Starts tracking a clear. Beyond {@link #MAX_CLEARS}, it runs untracked, as in plain Spring. */
-  Clear add(KeyRange range, Deleter deleter, State state) {
+  PendingClear add(KeyRange range, Deleter deleter, State state) {
     return withLock(
         () -> {
-          Clear clear = new Clear(range, deleter, sequence++, state);
+          PendingClear clear = new PendingClear(range, deleter, sequence++, state);
           if (clears.size() < MAX_CLEARS) {
             clears.add(clear);
           }
@@ -327,7 +327,7 @@ final class Ledger {
   }
 
   /** Returns the keys whose background or failed puts could reach Redis after the clear. */
-  List<KeyRange> putsWithin(Clear clear) {
+  List<KeyRange> putsWithin(PendingClear clear) {
     return withLock(
         () ->
             keys.values().stream()
@@ -359,12 +359,12 @@ final class Ledger {
         });
   }
 
-  @Nullable Clear queuedClear(KeyRange range) {
+  @Nullable PendingClear queuedClear(KeyRange range) {
     return withLock(() -> latestClear(range, State.QUEUED));
   }
 
   /** Starts another attempt at a queued clear. Returns false if one is running. */
-  boolean restart(Clear clear) {
+  boolean restart(PendingClear clear) {
     return withLock(
         () -> {
           boolean due = !clear.isRunning();
@@ -375,51 +375,51 @@ final class Ledger {
         });
   }
 
-  private @Nullable Clear latestClear(KeyRange range, State state) {
-    Clear found = null;
-    for (Clear clear : clears) {
+  private @Nullable PendingClear latestClear(KeyRange range, State state) {
+    PendingClear found = null;
+    for (PendingClear clear : clears) {
       found = clear.state == state && clear.range.equals(range) ? clear : found;
     }
     return found;
   }
 
   /** Begins a batch, and returns its keys that have not been written since the clear began. */
-  List<KeyRange> beginBatch(Clear clear, List<KeyRange> found) {
+  List<KeyRange> beginBatch(PendingClear clear, List<KeyRange> found) {
     return withLock(
         () -> {
           boolean givenUp = clear.state == State.DROPPED;
           List<KeyRange> due =
-              found.stream().filter(key -> !givenUp && !clear.exempt.containsKey(key)).toList();
-          clear.batch = new HashSet<>(due)::contains;
+              found.stream().filter(key -> !givenUp && !clear.exemptKeys.containsKey(key)).toList();
+          clear.inCurrentBatch = new HashSet<>(due)::contains;
           clear.batchEnded = new CompletableFuture<>();
           return due;
         });
   }
 
   /** Begins a clear that cannot skip keys. Returns false if it would delete a later put. */
-  boolean beginUnfilteredClear(Clear clear) {
+  boolean beginUnfilteredClear(PendingClear clear) {
     return withLock(
         () -> {
           if (clear.hasLaterPut) {
             giveUp(clear);
             return false;
           }
-          clear.batch = clear::matches;
+          clear.inCurrentBatch = clear::matches;
           clear.batchEnded = new CompletableFuture<>();
           return true;
         });
   }
 
-  void endBatch(Clear clear) {
+  void endBatch(PendingClear clear) {
     withLock(
             () -> {
-              clear.batch = key -> false;
+              clear.inCurrentBatch = key -> false;
               return clear.batchEnded;
             })
         .complete(true);
   }
 
-  private void giveUp(Clear clear) {
+  private void giveUp(PendingClear clear) {
     clear.state = State.DROPPED;
     if (latestClear(clear.range, State.QUEUED) == null) {
       dequeue(clear.range, false);
@@ -427,8 +427,8 @@ final class Ledger {
     cache.events().invalidationOverflow(toStoreKey(clear.range), false);
   }
 
-  void succeeded(Clear clear) {
-    run(
+  void recordSuccess(PendingClear clear) {
+    runLocked(
         () -> {
           if (clear.state == State.DROPPED) {
             return;
@@ -444,7 +444,7 @@ final class Ledger {
         });
   }
 
-  private void removeCoveredBy(Clear clear) {
+  private void removeCoveredBy(PendingClear clear) {
     clears.removeIf(
         other ->
             other.range.equals(clear.range)
@@ -453,13 +453,13 @@ final class Ledger {
   }
 
   /** Queues a clear. Returns false if there is no room for it. */
-  boolean failed(Clear clear, Throwable failure) {
+  boolean recordFailure(PendingClear clear, Throwable failure) {
     return withLock(
         () -> {
           if (clear.state == State.QUEUED || clear.state == State.DROPPED) {
             return true;
           }
-          Clear other = latestClear(clear.range, State.QUEUED);
+          PendingClear other = latestClear(clear.range, State.QUEUED);
           if (other != null && other.sequence > clear.sequence) {
             clears.remove(clear);
             return true;
@@ -514,14 +514,14 @@ final class Ledger {
    * Handles a full replay queue by queuing a clear of the whole cache. If that might delete other
    * data, this process treats the keys as misses instead. Returns whether a clear was queued.
    */
-  boolean overflow(
+  boolean handleFullQueue(
       KeyRange range, Deleter deleter, Deleter.@Nullable Scope scope, Runnable forget) {
     return withLock(
         () -> {
           boolean cleared =
               scope != null && scope.exclusive() && queueClear(scope.range(), deleter);
           if (!cleared) {
-            drop(
+            trackAsDropped(
                 range,
                 scope == null || clears.size() >= MAX_CLEARS ? KeyRange.ALL : scope.range(),
                 deleter);
@@ -533,7 +533,7 @@ final class Ledger {
   }
 
   private boolean queueClear(KeyRange range, Deleter deleter) {
-    Clear clear = add(range, deleter, State.QUEUED);
+    PendingClear clear = add(range, deleter, State.QUEUED);
     clear.attempt.complete(false);
     if (clears.contains(clear) && queue.add(range, () -> replay.apply(range))) {
       removeCoveredBy(clear);
@@ -543,10 +543,10 @@ final class Ledger {
     return false;
   }
 
-  private void drop(KeyRange range, KeyRange scope, Deleter deleter) {
-    Clear dropped = latestClear(scope, State.DROPPED);
+  private void trackAsDropped(KeyRange range, KeyRange scope, Deleter deleter) {
+    PendingClear dropped = latestClear(scope, State.DROPPED);
     if (dropped == null) {
-      dropped = new Clear(scope, deleter, sequence++, State.DROPPED);
+      dropped = new PendingClear(scope, deleter, sequence++, State.DROPPED);
       dropped.keyFilter = new BitSet();
       dropped.attempt.complete(false);
       clears.add(dropped);
@@ -558,7 +558,7 @@ final class Ledger {
     keys.remove(write.key, write);
   }
 
-  void forget(Clear clear) {
+  void forget(PendingClear clear) {
     clears.remove(clear);
   }
 

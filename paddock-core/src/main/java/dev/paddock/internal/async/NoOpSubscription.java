@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The no-op subscription of a store that is closed or not connected. */
-public enum NoHints implements HintSubscription {
+public enum NoOpSubscription implements HintSubscription {
   INSTANCE;
 
   @Override

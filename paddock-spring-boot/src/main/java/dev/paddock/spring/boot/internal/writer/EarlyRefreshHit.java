@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value what the caller gets unless its refresh yields a value to store
  */
-public record DueHit(
+public record EarlyRefreshHit(
     WriterRead.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {
 
   /** Counts a hit, and returns whether its caller should refresh the value. */
   public static boolean isDue(
       WriterRead.Reply reply, @Nullable Object method, boolean inTransaction) {
-    Refreshes refreshes = reply.read().refreshes();
+    Refreshes refreshes = reply.writerKey().refreshes();
     return refreshes != null
         && reply.state() == WriterRead.State.ANSWERED
         && reply.value() != null
-        && refreshes.isDue(reply.read().key(), method, inTransaction);
+        && refreshes.isDue(reply.writerKey().key(), method, inTransaction);
   }
 
   AppKey.Hit<Object> toHit() {

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * Remembers the keys whose latest loads stored nothing, to decide whether their callers bypass
  * waiting or their source is overloaded. Bounded and thread-safe.
  */
-public final class RecentEndings {
+public final class RecentUnstoredLoads {
   private static final int MAX_KEYS = 1_024;
-  private static final int BYPASS_LOAD_TIMES = 2;
-  private static final int OVERLOAD_LOADS = 5;
+  private static final int BYPASS_DURATION_FACTOR = 2;
+  private static final int MIN_TIMEOUTS_FOR_OVERLOAD = 5;
   private static final long OVERLOAD_NANOS = TimeUnit.SECONDS.toNanos(2);
-  private static final int IDLE_LOAD_TIMES = 10;
+  private static final int IDLE_EXPIRY_FACTOR = 10;
 
   /** Whether a key's callers wait as usual, load for themselves, or share a load's timeout. */
   enum State {
@@ -39,13 +39,14 @@ public final class RecentEndings {
   /**
    * The exception types that a warning names.
    *
-   * @param listable whether adding one of them to {@code overloadExceptions} would have an effect
+   * @param configurableAsOverload whether adding one of them to {@code overloadExceptions} would
+   *     have an effect
    */
-  record FailureTypes(List<String> names, boolean listable) {}
+  record FailureTypes(List<String> names, boolean configurableAsOverload) {}
 
-  private static final class Key {
+  private static final class KeyHistory {
     /** When the bypass ends. If a load starts before then and fails, it is a repeated failure. */
-    long untilNanos;
+    long bypassUntilNanos;
 
     boolean bypassed;
 
@@ -58,34 +59,34 @@ public final class RecentEndings {
     int timeouts;
     long firstTimeoutNanos;
     long loadNanos;
-    long idleNanos;
+    long idleExpiryNanos;
     boolean overloaded;
     @Nullable Throwable failure;
-    Claimant failed = Claimant.UNKNOWN;
+    Claimant failedCaller = Claimant.UNKNOWN;
 
     void endOverload() {
       timeouts = 0;
       overloaded = false;
       failure = null;
-      failed = Claimant.UNKNOWN;
+      failedCaller = Claimant.UNKNOWN;
     }
   }
 
   private final Environment env;
   private final ShortLock lock = new ShortLock();
-  private final LruMap<StoreKey, Key> keys = new LruMap<>(MAX_KEYS);
+  private final LruMap<StoreKey, KeyHistory> keys = new LruMap<>(MAX_KEYS);
 
   /** The time after which all entries have expired. */
-  private volatile long obsoleteNanos;
+  private volatile long allExpiredNanos;
 
-  RecentEndings(Environment env) {
+  RecentUnstoredLoads(Environment env) {
     this.env = env;
-    this.obsoleteNanos = env.nanoTime();
+    this.allExpiredNanos = env.nanoTime();
   }
 
   /** Returns whether no key is remembered. It is cheap enough to call on every hit. */
   public boolean isEmpty() {
-    if (!keys.isEmpty() && obsoleteNanos - env.nanoTime() < 0) {
+    if (!keys.isEmpty() && allExpiredNanos - env.nanoTime() < 0) {
       keys.clear();
     }
     return keys.isEmpty();
@@ -93,7 +94,7 @@ public final class RecentEndings {
 
   /** Forgets a key because it now has a cacheable value. */
   public void forget(StoreKey key) {
-    Key known = isEmpty() ? null : keys.get(key);
+    KeyHistory known = isEmpty() ? null : keys.get(key);
     if (known != null) {
       known.hasValue = true;
       keys.remove(key);
@@ -102,7 +103,7 @@ public final class RecentEndings {
 
   /** Returns a test of whether a remembered key has since been given a value. */
   BooleanSupplier watch(StoreKey key) {
-    Key known = keys.get(key);
+    KeyHistory known = keys.get(key);
     return () -> known != null && known.hasValue;
   }
 
@@ -111,13 +112,13 @@ public final class RecentEndings {
     return keys.get(key) == null ? State.NORMAL : update(key, this::onCall);
   }
 
-  private State onCall(Key key) {
+  private State onCall(KeyHistory key) {
     long now = env.nanoTime();
-    key.idleNanos = keepUntil(now + IDLE_LOAD_TIMES * key.loadNanos);
+    key.idleExpiryNanos = keepUntil(now + IDLE_EXPIRY_FACTOR * key.loadNanos);
     if (key.overloaded) {
       return State.OVERLOADED;
     }
-    return key.bypassed && key.untilNanos - now > 0 ? State.BYPASSED : State.NORMAL;
+    return key.bypassed && key.bypassUntilNanos - now > 0 ? State.BYPASSED : State.NORMAL;
   }
 
   /**
@@ -127,20 +128,23 @@ public final class RecentEndings {
    * @param fromStore whether the store has reported it, perhaps after this process has noted it
    *     itself
    */
-  void onEnded(StoreKey storeKey, Ending ending, long loadNanos, boolean again, boolean fromStore) {
+  void onEnded(
+      StoreKey storeKey, UnstoredOutcome ending, long loadNanos, boolean again, boolean fromStore) {
     long now = env.nanoTime();
     update(
         storeKey,
         key -> {
-          boolean follows = key.untilNanos - (now - loadNanos) > 0 && (key.bypassed || !fromStore);
-          key.bypassed = ending == Ending.UNSTORED || again || follows;
-          key.untilNanos = now + Math.max(key.untilNanos - now, BYPASS_LOAD_TIMES * loadNanos);
+          boolean follows =
+              key.bypassUntilNanos - (now - loadNanos) > 0 && (key.bypassed || !fromStore);
+          key.bypassed = ending == UnstoredOutcome.UNSTORED || again || follows;
+          key.bypassUntilNanos =
+              now + Math.max(key.bypassUntilNanos - now, BYPASS_DURATION_FACTOR * loadNanos);
           // Keep the entry beyond the bypass, because a load that is still running may extend it.
-          keepUntil(now + IDLE_LOAD_TIMES * loadNanos);
-          if (ending == Ending.UNSTORED) {
+          keepUntil(now + IDLE_EXPIRY_FACTOR * loadNanos);
+          if (ending == UnstoredOutcome.UNSTORED) {
             key.failureTypes = null;
           }
-          if (ending != Ending.OVERLOADED) {
+          if (ending != UnstoredOutcome.OVERLOADED) {
             key.endOverload();
           }
           return key;
@@ -154,14 +158,15 @@ public final class RecentEndings {
         storeKey,
         key -> {
           key.firstTimeoutNanos = key.timeouts == 0 ? now : key.firstTimeoutNanos;
-          key.timeouts = Math.min(key.timeouts + 1, OVERLOAD_LOADS);
+          key.timeouts = Math.min(key.timeouts + 1, MIN_TIMEOUTS_FOR_OVERLOAD);
           key.loadNanos = loadNanos;
-          key.idleNanos = keepUntil(now + IDLE_LOAD_TIMES * loadNanos);
+          key.idleExpiryNanos = keepUntil(now + IDLE_EXPIRY_FACTOR * loadNanos);
           key.failure = failure;
-          key.failed = caller;
+          key.failedCaller = caller;
           boolean before = key.overloaded;
           key.overloaded =
-              key.timeouts >= OVERLOAD_LOADS && now - key.firstTimeoutNanos >= OVERLOAD_NANOS;
+              key.timeouts >= MIN_TIMEOUTS_FOR_OVERLOAD
+                  && now - key.firstTimeoutNanos >= OVERLOAD_NANOS;
           return key.overloaded && !before;
         });
   }
@@ -181,9 +186,9 @@ public final class RecentEndings {
                 // The failure may be a pool timeout, which does not apply to a caller that has a
                 // connection.
                 Optional.ofNullable(key.failure)
-                    .filter(any -> key.failed.holdsConnection() || !caller.holdsConnection())
-                    .filter(any -> Objects.equals(key.failed.method(), caller.method()))
-                    .map(thrown -> new Claim.Failure(thrown, key.failed.arguments(), null)))
+                    .filter(any -> key.failedCaller.holdsConnection() || !caller.holdsConnection())
+                    .filter(any -> Objects.equals(key.failedCaller.method(), caller.method()))
+                    .map(thrown -> new Claim.Failure(thrown, key.failedCaller.arguments(), null)))
         .orElse(null);
   }
 
@@ -198,21 +203,21 @@ public final class RecentEndings {
   }
 
   @Nullable FailureTypes failureTypes(StoreKey storeKey) {
-    Key known = keys.get(storeKey);
+    KeyHistory known = keys.get(storeKey);
     return known == null ? null : known.failureTypes;
   }
 
-  private <T> T update(StoreKey storeKey, Function<Key, T> change) {
+  private <T> T update(StoreKey storeKey, Function<KeyHistory, T> change) {
     lock.lock();
     try {
       long now = env.nanoTime();
-      Key key = keys.get(storeKey);
+      KeyHistory key = keys.get(storeKey);
       if (key == null) {
-        key = new Key();
+        key = new KeyHistory();
         // Far in the past, so that the first failure does not count as a repeated one.
-        key.untilNanos = now - WaitPolicy.NEVER / 2;
+        key.bypassUntilNanos = now - WaitPolicy.NEVER / 2;
         keys.put(storeKey, key);
-      } else if (key.timeouts > 0 && key.idleNanos - now < 0) {
+      } else if (key.timeouts > 0 && key.idleExpiryNanos - now < 0) {
         key.endOverload();
       }
       return change.apply(key);
@@ -222,8 +227,8 @@ public final class RecentEndings {
   }
 
   private long keepUntil(long nanos) {
-    if (nanos - obsoleteNanos > 0) {
-      obsoleteNanos = nanos;
+    if (nanos - allExpiredNanos > 0) {
+      allExpiredNanos = nanos;
     }
     return nanos;
   }

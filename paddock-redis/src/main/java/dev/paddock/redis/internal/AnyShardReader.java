@@ -19,19 +19,19 @@ import java.util.function.ObjLongConsumer;
  * Sends a read that any shard can answer. If one shard fails or is slow, the next is asked too, so
  * that a dead shard does not hold up the others. Thread-safe.
  */
-public final class AnyShard {
+public final class AnyShardReader {
   /**
    * Keys for scripts that need none, because proxies route a script by its key. They are in the
    * first, the last and the middle slot, and are never read or written.
    */
-  public static final List<String> KEYS =
+  public static final List<String> ROUTING_KEYS =
       List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
 
   private static final long HEDGE_DELAY_NANOS = 250_000_000;
 
   private final List<String> keys;
   private final ObjLongConsumer<Runnable> timer;
-  private volatile int lastAnswered;
+  private volatile int preferredShard;
 
   /**
    * Creates a sender.
@@ -39,7 +39,7 @@ public final class AnyShard {
    * @param keys a key in each shard to try
    * @param timer runs a task after a delay in nanoseconds
    */
-  public AnyShard(List<String> keys, ObjLongConsumer<Runnable> timer) {
+  public AnyShardReader(List<String> keys, ObjLongConsumer<Runnable> timer) {
     this.keys = keys;
     this.timer = timer;
   }
@@ -48,13 +48,13 @@ public final class AnyShard {
    * Returns the first reply, or fails with the first error reply that is unrelated to cluster
    * routing. If every shard fails for another reason, it reports the last failure.
    */
-  public <T> CompletionStage<T> ask(Function<byte[], CompletionStage<T>> command) {
+  public <T> CompletionStage<T> send(Function<byte[], CompletionStage<T>> command) {
     Request<T> request = new Request<>(command);
     request.askNext();
     return request.answer;
   }
 
-  private static boolean isRefusal(Throwable error) {
+  private static boolean isNonRoutingError(Throwable error) {
     return error instanceof RedisReplyException reply
         && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER;
   }
@@ -62,7 +62,7 @@ public final class AnyShard {
   private final class Request<T> {
     final CompletableFuture<T> answer = new CompletableFuture<>();
     private final Function<byte[], CompletionStage<T>> command;
-    private final int first = lastAnswered;
+    private final int first = preferredShard;
     private final AtomicInteger asked = new AtomicInteger();
     private final AtomicInteger failed = new AtomicInteger();
 
@@ -82,7 +82,7 @@ public final class AnyShard {
             .whenComplete(
                 (reply, error) -> {
                   if (error == null) {
-                    lastAnswered = shard;
+                    preferredShard = shard;
                     answer.complete(reply);
                   } else {
                     onFailure(Completions.unwrapAll(error));
@@ -97,7 +97,7 @@ public final class AnyShard {
     }
 
     private void onFailure(Throwable error) {
-      if (isRefusal(error) || failed.incrementAndGet() == keys.size()) {
+      if (isNonRoutingError(error) || failed.incrementAndGet() == keys.size()) {
         answer.completeExceptionally(error);
       } else {
         askNext();

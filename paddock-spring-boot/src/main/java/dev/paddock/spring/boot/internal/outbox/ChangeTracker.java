@@ -17,7 +17,7 @@ import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
-import dev.paddock.spring.boot.internal.transaction.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * down. So may a put that closely follows an eviction without an outbox row, because that eviction
  * is logged in the background. Each of these costs a miss.
  */
-final class Changes {
+final class ChangeTracker {
 
   private static final Duration START_WAIT = Duration.ofSeconds(2);
 
@@ -48,13 +48,14 @@ final class Changes {
    * The deleter of adopted caches, or null for Paddock's own. Adopted caches may share keys, so
    * their keys are logged without a cache prefix.
    */
-  private final @Nullable Deleter adopted;
+  private final @Nullable Deleter adoptedDeleter;
 
-  Changes(Paddock paddock, @Nullable KeyDeleter adopted) {
+  ChangeTracker(Paddock paddock, @Nullable KeyDeleter adoptedDeleter) {
     this.invalidator = paddock.invalidator();
-    this.cluster = adopted != null && FactoryStores.mayBeCluster(adopted.route.factory());
+    this.cluster =
+        adoptedDeleter != null && FactoryStores.mayBeCluster(adoptedDeleter.route.factory());
     this.log = ChangeLog.open(paddock, cluster, RedisDeleter::refusesScripts);
-    this.adopted = adopted;
+    this.adoptedDeleter = adoptedDeleter;
   }
 
   Invalidator invalidator() {
@@ -95,15 +96,17 @@ final class Changes {
    * so that a replay is queued.
    */
   CompletionStage<?> send(Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
-    if (adopted == null) {
+    if (adoptedDeleter == null) {
       return byEngine.get();
     }
     KeyRange key = KeyRange.key(invalidation.subject());
     // The key's signal lease may be on the shard that has failed.
     CompletionStage<?> evicted =
         cluster && !log.isAvailable()
-            ? adopted.revoke(List.of(key)).thenCompose(done -> adopted.delete(key.bytes(), null))
-            : adopted.evict(key);
+            ? adoptedDeleter
+                .revoke(List.of(key))
+                .thenCompose(done -> adoptedDeleter.delete(key.bytes(), null))
+            : adoptedDeleter.evict(key);
     return evicted
         .thenApply(done -> true)
         .exceptionallyCompose(
@@ -128,7 +131,7 @@ final class Changes {
    * @param sinceNanos the earliest {@link System#nanoTime} at which the value may have been read
    * @param writer the thread whose own commits do not outdate the value
    */
-  ValueCheck check(
+  StalenessCheck check(
       String name,
       Cache<Object, ?> engine,
       Object key,
@@ -138,12 +141,12 @@ final class Changes {
     Invalidation target = invalidator.ofKey(engine, key);
     List<byte[]> subjects = List.of(ofKey(target), ofCache(name));
     long since = invalidator.environment().nanoTime() - (System.nanoTime() - sinceNanos);
-    return new ValueCheck() {
+    return new StalenessCheck() {
       @Override
       public CompletableFuture<Boolean> isCurrent() {
         CompletableFuture<Boolean> unchanged = log.isUnchanged(subjects, since, writer, target);
         // Without the change log, Paddock's own manager must not store what a transaction loads.
-        return adopted == null && writer == ChangeLog.NOBODY && aged
+        return adoptedDeleter == null && writer == ChangeLog.NOBODY && aged
             ? unchanged.thenApply(current -> current && log.isAvailable())
             : unchanged;
       }
@@ -156,7 +159,7 @@ final class Changes {
   }
 
   private byte[] ofKey(Invalidation key) {
-    return subject('K', adopted != null ? key.subject() : key.target().bytes());
+    return subject('K', adoptedDeleter != null ? key.subject() : key.target().bytes());
   }
 
   private static byte[] ofCache(String name) {

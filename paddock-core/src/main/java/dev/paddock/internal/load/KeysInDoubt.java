@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * their loads. A delete during a load leaves no trace, so a key that was deleted once is assumed to
  * be deleted again. Thread-safe.
  */
-public final class Doubts {
+public final class KeysInDoubt {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final int MAX_KEYS = 1_024;
   private static final long DOUBT_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -34,32 +34,32 @@ public final class Doubts {
   private final LruMap<StoreKey, Long> deletes = new LruMap<>(MAX_KEYS);
 
   private final AtomicBoolean anyNoticed = new AtomicBoolean();
-  private volatile Supplier<String> alwaysSetting = () -> ".confirmLoads(ConfirmLoads.ALWAYS)";
+  private volatile Supplier<String> suggestedSetting = () -> ".confirmLoads(ConfirmLoads.ALWAYS)";
 
-  Doubts(CacheParts<?, ?> cache) {
+  KeysInDoubt(CacheParts<?, ?> cache) {
     this.engine = cache.engine();
     this.cacheName = cache.config().name();
     this.setting = RawValues.confirmLoads(cache.config());
   }
 
   /** In {@code AUTO} mode, puts a key in doubt if it was deleted without Paddock. */
-  void notice(StoreKey key, Reason reason) {
+  void recordIfUnseenDelete(StoreKey key, Reason reason) {
     if (setting == ConfirmLoads.AUTO
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {
       deletes.put(key, engine.env().nanoTime());
       if (anyNoticed.compareAndSet(false, true)) {
         // Only INFO, because a clear during a load or an eviction by Redis looks the same.
-        LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + note());
+        LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + unseenDeleteMessage());
       }
     }
   }
 
-  public void recommend(Supplier<String> always) {
-    alwaysSetting = always;
+  public void setSuggestedSetting(Supplier<String> always) {
+    suggestedSetting = always;
   }
 
   /** Returns the text for the log and the report, or null if no unseen delete has been noticed. */
-  public @Nullable String note() {
+  public @Nullable String unseenDeleteMessage() {
     if (!anyNoticed.get()) {
       return null;
     }
@@ -70,7 +70,7 @@ public final class Doubts {
         + " Confirming all loads would also cover keys that are not in doubt yet, but a herd would"
         + " load twice, and read-write transactions would load every key for themselves."
         + " To do so, use "
-        + alwaysSetting.get();
+        + suggestedSetting.get();
   }
 
   boolean isInDoubt(StoreKey key) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the custom handler, which blocks, on a few threads. Equal calls that have not started share
  * one run. A run that has started is never shared, because it may predate the caller's commit.
  */
-final class HandlerCalls {
+final class CustomHandlerExecutor {
   static final int MAX_RUNNING = 8;
 
   private static final int MAX_WAITING = 10_000;
@@ -37,7 +37,7 @@ final class HandlerCalls {
   private final Map<Arguments, Call> waiting = new LinkedHashMap<>();
   private final Set<Arguments> running = new HashSet<>();
 
-  HandlerCalls(Outbox.CustomHandler handler, Environment env) {
+  CustomHandlerExecutor(Outbox.CustomHandler handler, Environment env) {
     this.handler = handler;
     this.env = env;
   }

@@ -14,44 +14,44 @@ import java.util.concurrent.TimeUnit;
  * loads, because a timeout holds a permit for a long time and a refused connection does not.
  * Thread-safe.
  */
-public final class WastedTime {
+public final class TimeoutBalance {
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The cap on {@link #wasted}, so that a recovery is noticed quickly. */
+  /** The cap on {@link #netTimeouts}, so that a recovery is noticed quickly. */
   public static final int MAX_TIMEOUTS = 3;
 
   /** How long the balance lasts if no other load ends, in multiples of the latest timeout. */
-  private static final int IDLE_TIMEOUTS = 10;
+  private static final int IDLE_EXPIRY_FACTOR = 10;
 
-  private static final int RECOVERY_TIMEOUTS = 2;
+  private static final int RECOVERY_EXPIRY_FACTOR = 2;
 
   private final Environment env;
   private final ShortLock lock = new ShortLock();
   private volatile long timeoutNanos;
-  private volatile long latestNanos;
+  private volatile long lastTimeoutAtNanos;
   private volatile int expiryInTimeouts;
 
   /** The balance. Each timeout adds at most 1, so that one long timeout cannot dominate it. */
-  private volatile double wasted;
+  private volatile double netTimeouts;
 
-  public WastedTime(Environment env) {
+  public TimeoutBalance(Environment env) {
     this.env = env;
   }
 
   public void add(long loadNanos, boolean timedOut) {
-    if (!timedOut && wasted == 0) {
+    if (!timedOut && netTimeouts == 0) {
       return;
     }
     lock.lock();
     try {
-      double before = isRecent() ? wasted : 0;
+      double before = isRecent() ? netTimeouts : 0;
       if (timedOut) {
         timeoutNanos = Math.max(loadNanos, MIN_TIMEOUT_NANOS);
-        latestNanos = env.nanoTime();
+        lastTimeoutAtNanos = env.nanoTime();
       }
-      expiryInTimeouts = timedOut ? IDLE_TIMEOUTS : RECOVERY_TIMEOUTS;
+      expiryInTimeouts = timedOut ? IDLE_EXPIRY_FACTOR : RECOVERY_EXPIRY_FACTOR;
       double share = (double) loadNanos / timeoutNanos;
-      wasted = Math.max(0, Math.min(before + (timedOut ? share : -share), MAX_TIMEOUTS));
+      netTimeouts = Math.max(0, Math.min(before + (timedOut ? share : -share), MAX_TIMEOUTS));
     } finally {
       lock.unlock();
     }
@@ -59,11 +59,11 @@ public final class WastedTime {
 
   /** Returns whether the wasted time is recent, and rounds to at least this many timeouts. */
   public boolean reaches(int timeouts) {
-    return Math.round(wasted) >= timeouts && isRecent();
+    return Math.round(netTimeouts) >= timeouts && isRecent();
   }
 
   private boolean isRecent() {
-    return env.nanoTime() - latestNanos < expiryInTimeouts * timeoutNanos;
+    return env.nanoTime() - lastTimeoutAtNanos < expiryInTimeouts * timeoutNanos;
   }
 
   /** Returns whether a call has lasted {@code timeouts} times as long as the latest timeout. */

@@ -15,8 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** An unconfirmed change to all keys of a pattern. Guarded by the lock of its {@link Ledger}. */
-final class Clear {
+/**
+ * An unconfirmed change to all keys of a pattern. Guarded by the lock of its {@link
+ * UnconfirmedWrites}.
+ */
+final class PendingClear {
   private static final int FILTER_BITS = 22;
 
   enum State {
@@ -42,7 +45,7 @@ final class Clear {
    * The keys that the clear skips, because this process has written, deleted or revoked them since
    * it began. The value is true if the key's leases are revoked too, and false for a put.
    */
-  final Map<KeyRange, Boolean> exempt = new HashMap<>();
+  final Map<KeyRange, Boolean> exemptKeys = new HashMap<>();
 
   boolean hasLaterPut;
 
@@ -53,11 +56,11 @@ final class Clear {
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
   /** The keys that are being deleted, until {@link #batchEnded} completes. */
-  Predicate<KeyRange> batch = key -> false;
+  Predicate<KeyRange> inCurrentBatch = key -> false;
 
   CompletableFuture<Boolean> batchEnded = completedFuture(true);
 
-  Clear(KeyRange range, Deleter deleter, long sequence, State state) {
+  PendingClear(KeyRange range, Deleter deleter, long sequence, State state) {
     this.range = range;
     this.deleter = deleter;
     this.sequence = sequence;
@@ -71,7 +74,7 @@ final class Clear {
 
   boolean covers(KeyRange key) {
     return matches(key)
-        && !exempt.containsKey(key)
+        && !exemptKeys.containsKey(key)
         && (keyFilter == null || keyFilter.get(hash(key)));
   }
 
@@ -88,9 +91,9 @@ final class Clear {
     sequence = asOf;
     if (dropped.isPattern()) {
       keyFilter = null;
-      exempt.clear();
+      exemptKeys.clear();
     } else {
-      exempt.remove(dropped);
+      exemptKeys.remove(dropped);
       if (keyFilter != null) {
         keyFilter.set(hash(dropped));
       }

@@ -9,17 +9,17 @@ package dev.paddock.internal.load;
  * #weight} to a counter in the store, the <em>tally</em>, from which waiters in other processes
  * learn how many loads ended in each way.
  */
-enum Ending {
+enum UnstoredOutcome {
   /** The result was excluded from caching, or was a null that is not cached. */
   UNSTORED(1),
   /** The load failed, possibly for a reason specific to its caller. */
   FAILED(100_000L),
-  /** The load timed out or found its source unavailable; see {@link Failures}. */
+  /** The load timed out or found its source unavailable; see {@link FailureClassifier}. */
   OVERLOADED(100_000L * 100_000L);
 
   final long weight;
 
-  Ending(long weight) {
+  UnstoredOutcome(long weight) {
     this.weight = weight;
   }
 
