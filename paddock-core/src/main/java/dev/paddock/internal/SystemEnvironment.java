@@ -78,8 +78,22 @@ public final class SystemEnvironment implements Environment {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    Future<?> future = timers.schedule(task, Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
+    Future<?> future =
+        timers.schedule(() -> runTimer(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
     return () -> cancel(future);
+  }
+
+  /** Reports a task's failure, which would otherwise stay in a future that nobody reads. */
+  private void runTimer(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      // A task that overlaps close() is expected to fail if it submits more work.
+      if (!timers.isShutdown()) {
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+      }
+    }
   }
 
   /** Exists as a separate method so that a BlockHound rule can allow the timer queue's lock. */

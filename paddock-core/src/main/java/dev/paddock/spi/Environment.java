@@ -30,7 +30,7 @@ public interface Environment {
 
   /**
    * Runs a short task once after a delay. The task runs on a timer thread and must not block or
-   * throw. If it does throw, the exception may be discarded.
+   * throw. If it does throw, the exception goes to the thread's uncaught exception handler.
    *
    * @param delayNanos the delay; zero or less means as soon as possible
    * @return a handle for cancelling the task

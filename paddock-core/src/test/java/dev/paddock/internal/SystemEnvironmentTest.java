@@ -1,0 +1,35 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+final class SystemEnvironmentTest {
+  @Test
+  void timerTask_thatThrows_isReported_andLaterTasksRun() {
+    RuntimeException failure = new IllegalStateException();
+    List<Throwable> reported = new CopyOnWriteArrayList<>();
+    CompletableFuture<Boolean> later = new CompletableFuture<>();
+    SystemEnvironment environment = SystemEnvironment.create();
+    try {
+      environment.schedule(
+          () -> {
+            Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> reported.add(e));
+            throw failure;
+          },
+          0);
+      environment.schedule(() -> later.complete(true), 0);
+      later.join();
+    } finally {
+      environment.close();
+    }
+    assertThat(reported).containsExactly(failure);
+  }
+}
