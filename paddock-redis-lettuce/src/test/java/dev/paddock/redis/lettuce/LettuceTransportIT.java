@@ -17,6 +17,7 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.VirtualEnvironment;
 import dev.paddock.testkit.internal.Transports;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
@@ -295,7 +296,8 @@ final class LettuceTransportIT {
 
   @Test
   void primaryThatBecameAReplica_isLeftForANewConnection() throws Exception {
-    LettuceTransport transport = open(server.uri(), environment);
+    // The clock stands still, so that the interval between reconnects never ends.
+    LettuceTransport transport = open(server.uri(), new VirtualEnvironment(0));
     Object node = transport.nodeOf(bytes("k"));
     byte[][] key = {bytes("k")};
     byte[] write = bytes("redis.call('SET', KEYS[1], '1') return {}");
