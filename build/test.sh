@@ -186,7 +186,7 @@ verify_named_test() {
   verify "${unchecked[@]}" "${selection[@]}" -DexcludedGroups= \
     -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
   [ "$(count_results test)" != "$before" ] || {
-    logged echo "[ERROR] No test matches $name"
+    logged printf '\n[ERROR] No test matches %s\n' "$name"
     return 1
   }
 }
