@@ -56,8 +56,10 @@ final class OwnedClient implements NettyCustomizer {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
   private static final int KEEP_ALIVE_PROBES = 3;
 
-  /** The maximum number of commands that are combined into one socket write. */
-  private static final int MAX_COMMANDS_PER_WRITE = 256;
+  /**
+   * With larger socket writes, Redis and this process take turns instead of working in parallel.
+   */
+  private static final int MAX_COMMANDS_PER_WRITE = 16;
 
   private static final long SHUTDOWN_SECONDS = 2;
 
