@@ -110,7 +110,7 @@ final class CacheInspector implements AutoCloseable {
     try {
       record = connection.sync().get(StoredForm.fillLeaseKey(key));
     } catch (RedisCommandExecutionException e) {
-      // The key is not a string, so it holds no lease.
+      CacheScanner.rethrowUnlessWrongType(e);
       foreign = true;
     }
     StoredForm.FillLease lease = record == null ? null : StoredForm.fillLease(record);
@@ -144,7 +144,7 @@ final class CacheInspector implements AutoCloseable {
     try {
       return connection.sync().strlen(key);
     } catch (RedisCommandExecutionException e) {
-      // The key is not a string.
+      CacheScanner.rethrowUnlessWrongType(e);
       return 0;
     }
   }

@@ -370,10 +370,8 @@ final class CacheScanner {
       byte[] head = await(pending.toCompletableFuture());
       return head == null ? null : StoredForm.valueHead(head);
     } catch (RedisCommandExecutionException e) {
-      if (String.valueOf(e.getMessage()).startsWith("WRONGTYPE")) {
-        return null;
-      }
-      throw e;
+      rethrowUnlessWrongType(e);
+      return null;
     }
   }
 
@@ -424,6 +422,12 @@ final class CacheScanner {
 
     boolean complete() {
       return cursor.isFinished();
+    }
+  }
+
+  static void rethrowUnlessWrongType(RedisCommandExecutionException error) {
+    if (!String.valueOf(error.getMessage()).startsWith("WRONGTYPE")) {
+      throw error;
     }
   }
 }

@@ -32,7 +32,7 @@ final class SpringKeysIT {
 
   @BeforeEach
   void storeSpringValue() {
-    SERVER.console().command("ACL", "SETUSER", "default", "+scan");
+    SERVER.console().command("ACL", "SETUSER", "default", "+scan", "allkeys");
     SERVER.console().command("FLUSHALL");
     SERVER.console().command("SET", "posts::42", "old");
   }
@@ -65,6 +65,13 @@ final class SpringKeysIT {
     SERVER.console().command("ACL", "SETUSER", "default", "-scan");
 
     assertThat(cache("invalidate posts 42 --json").out()).contains("SPRING_CACHE");
+  }
+
+  @Test
+  void withoutPermissionForLeases_showReportsTheDenial() {
+    SERVER.console().command("ACL", "SETUSER", "default", "resetkeys", "~posts:*", "~pdk:[^{]*");
+
+    assertThat(cache("show posts 42").all()).contains("NOPERM");
   }
 
   @Test
