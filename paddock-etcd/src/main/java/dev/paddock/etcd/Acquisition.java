@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** The local state of one of this store's leases, from its request to its release. */
+/** The in-memory state of one attempt to acquire a lock, from its request to its release. */
 final class Acquisition {
   /*
    * The state goes from GRANTING through WRITING to HELD, or from GRANTING to STOPPED.
@@ -48,7 +48,7 @@ final class Acquisition {
     expiryTimer.getAndSet(timer).cancel();
   }
 
-  /** Moves to WRITING, or returns false if the acquisition was abandoned. */
+  /** Records the new etcd lease and enters WRITING. Returns false if already abandoned. */
   boolean beginWrite(KeyTtl granted, long seconds) {
     lock.lock();
     try {
@@ -78,7 +78,7 @@ final class Acquisition {
     }
   }
 
-  /** Prevents the put if it has not been sent yet, and returns the previous state. */
+  /** Cancels the write of the lock's key if it is still unsent. Returns the previous state. */
   State abandonIfUnsent() {
     lock.lock();
     try {

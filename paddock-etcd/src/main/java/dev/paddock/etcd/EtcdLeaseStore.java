@@ -171,8 +171,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           boolean notWritten =
               own.abandonIfUnsent() == Acquisition.State.GRANTING
                   || !Failures.of("ACQUIRE", request.name(), error).mayHaveHappened();
-          // If the key may have been written, keep the acquisition for the release that the engine
-          // will send.
+          // If the key may have been written, keep the acquisition for the release that LeaseLock
+          // sends next.
           if (notWritten) {
             forgetAndRevoke(request.owner(), own, own.etcdLease());
           }
@@ -212,7 +212,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     own.markHeld(found.getCreateRevision(), validMillis));
               }
               if (found != null && owns(request.owner(), found)) {
-                // The request was repeated, so extend the etcd lease of the first request.
+                // This owner already holds the lock, so extend its existing etcd lease.
                 revokeInBackground(lease.id());
                 long token = found.getCreateRevision();
                 return extend(request.name(), request.owner(), token, request.leaseMillis())
@@ -248,7 +248,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         surplus -> revokeInBackground(surplus.getID()));
   }
 
-  /** Drops an unreleased lease from memory when it expires. Later calls read its key instead. */
+  /** Schedules the removal of an acquisition from memory, for after its lease has expired. */
   private void forgetAfter(String owner, Acquisition own, long leaseMillis) {
     try {
       own.setExpiryTimer(
@@ -423,7 +423,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  /** Releases a lease that is not in memory, by reading its etcd lease from the key. */
+  /** Releases a lock that has no {@link Acquisition} in memory, by reading its key first. */
   private CompletionStage<Boolean> releaseUntracked(String name, String owner) {
     return read("RELEASE", name)
         .thenCompose(

@@ -59,7 +59,7 @@ final class Failures {
     return null;
   }
 
-  /** Returns whether another member, or a later attempt, may succeed. */
+  /** Returns whether the member was unavailable or timed out, so that a retry may succeed. */
   static boolean isUnavailable(Throwable error) {
     // jetcd reports any failed login as UNAUTHENTICATED, with the real reason as its cause.
     for (Throwable each = error; each != null; each = each.getCause()) {

@@ -54,7 +54,7 @@ final class KeyTtl {
     }
   }
 
-  /** Records an extension, and returns how long the key must live from now. */
+  /** Records an extension, and returns how many more milliseconds the key must live. */
   long recordExtension(long leaseMillis) {
     lock.lock();
     try {
@@ -67,7 +67,7 @@ final class KeyTtl {
     }
   }
 
-  /** Returns the etcd lease to keep alive for this duration, or 0 if the key must move instead. */
+  /** Returns the etcd lease to keep alive, or 0 if the key must move to a new etcd lease. */
   long leaseToKeepAlive(long leaseMillis) {
     lock.lock();
     try {
@@ -79,7 +79,10 @@ final class KeyTtl {
     }
   }
 
-  /** Begins a move, or returns null after {@link #forbidMoves}. The caller reads the key first. */
+  /**
+   * Begins moving the key to a new etcd lease, or returns null after {@link #forbidMoves}. The
+   * caller must read the key first.
+   */
   @Nullable Move beginMove(long leaseMillis) {
     lock.lock();
     try {
@@ -103,8 +106,8 @@ final class KeyTtl {
   }
 
   /**
-   * Forbids further moves, so that an extension in progress cannot overwrite the TTL that a release
-   * sets for {@code holdAtLeast}.
+   * Forbids further moves to a new etcd lease, so that an extension in progress cannot overwrite
+   * the TTL that a release sets for {@code holdAtLeast}.
    */
   void forbidMoves() {
     lock.lock();

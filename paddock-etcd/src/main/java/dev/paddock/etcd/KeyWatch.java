@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Watches a key for deletion. A broken watch is recreated, on the member that the store prefers by
  * then.
  *
- * <p>jetcd calls listeners under its own lock, so everything is handed to the executor.
+ * <p>jetcd calls listeners under its own lock, so events are handled on the executor.
  */
 final class KeyWatch {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -129,7 +129,7 @@ final class KeyWatch {
                 }
               });
     } catch (RejectedExecutionException e) {
-      // The lock has been closed, so nobody needs the notification.
+      // The LeaseLock has been closed, so nobody needs the notification.
       return;
     }
   }

@@ -16,7 +16,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** A store's clients: one per etcd member, or the application's. Prefers a member that responds. */
+/**
+ * Holds a store's etcd clients, and tracks which one to try first. There is one client per member,
+ * or a single client if the application supplies it or overrides its endpoints.
+ */
 final class Members {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long RESET_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -45,7 +48,7 @@ final class Members {
     return clients.get(index % size());
   }
 
-  /** Prefers member {@code to}, which answered a command that was first sent to {@code from}. */
+  /** Switches to member {@code to} if it answered in place of the preferred {@code from}. */
   void recordFailover(int from, int to) {
     if (from != to % size() && preferred.compareAndSet(from, to % size())) {
       LOGGER.log(

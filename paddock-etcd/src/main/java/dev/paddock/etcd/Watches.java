@@ -15,7 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * The open watches of one store: waiters watch for a release, and holders for a loss. Thread-safe.
+ * The open etcd watches of one store, which report a deleted lock key to its waiters and its
+ * holder. Thread-safe.
  */
 final class Watches {
   private final Members members;
@@ -76,7 +77,8 @@ final class Watches {
   }
 
   /**
-   * Signals to a holder that its key is gone, or may be. Returns the action that ends the watch.
+   * Notifies a lock's holder when its key has been deleted, or may have been. Returns the action
+   * that ends the watch.
    *
    * @param revision the first revision after the grant, or 0 if that is unknown
    */

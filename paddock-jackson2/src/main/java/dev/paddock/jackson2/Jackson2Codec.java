@@ -192,12 +192,12 @@ public final class Jackson2Codec<V> implements Codec<V> {
         reader.readValue("{}");
       }
     } catch (InvalidDefinitionException e) {
-      // No value is involved yet, so the message can't quote one.
+      // Jackson's message is safe to include, because no user data has been read.
       throw new IllegalArgumentException(
           "Jackson can't read values of type " + type.toCanonical() + ": " + e.getOriginalMessage(),
           e);
     } catch (JsonProcessingException | RuntimeException e) {
-      // The probe need not be a valid value. It only shows that Jackson has a deserializer.
+      // Any other error only means that the sample JSON does not fit the type.
       return;
     }
   }
@@ -313,7 +313,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
     return new CodecException(message.toString(), Redacted.of(e, MAX_CAUSES));
   }
 
-  /** Appends the path of the failed property. Map keys are user data, so they are hidden. */
+  /** Appends the failed property's path. Shows only field names, as others may be user data. */
   private static void appendPath(StringBuilder message, JsonMappingException e) {
     int shown = 0;
     for (JsonMappingException.Reference step : e.getPath()) {

@@ -118,7 +118,7 @@ final class StrictMapper {
           || restrictsAccess(property)) {
         return true;
       }
-      // An annotation that ignores a field or a getter does not reach the parameter.
+      // Check the class, field and getter too, since their annotations can omit the property.
       String name = javaName(parameter, property);
       JsonIgnoreProperties ignored = owner.getAnnotation(JsonIgnoreProperties.class);
       if (ignored != null

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The meters of one cache. They are registered up front, so an event needs no registry lookup. */
 final class CacheMeters {
-  /** The values of the {@code operation} tag for {@link CacheEvent.StoreFailed}. */
+  /** The {@code operation} tags of store failures. {@link OwnCacheMeters} adds more. */
   private static final String[] OPERATIONS = {
     "get", "get_or_acquire", "fill", "put", "invalidate", "extend", "release", Meters.OTHER
   };
@@ -193,8 +193,8 @@ final class CacheMeters {
   }
 
   /**
-   * Registers these meters on demand, because one of Paddock's own caches may share an adopted
-   * cache's name. Registering them twice is harmless.
+   * Returns the {@link OwnCacheMeters}, registering them on first use. An adopted cache needs them
+   * only if one of Paddock's own caches shares its name. Registering them twice is harmless.
    */
   private OwnCacheMeters ownCacheMeters() {
     OwnCacheMeters known = ownCacheMeters;
@@ -241,7 +241,7 @@ final class CacheMeters {
       countFill(fill);
     } else if (event instanceof CacheEvent.NotStored skipped) {
       notStored.increment();
-      // A full Redis refuses even the lease, so there is no fill event to count.
+      // A Redis that is out of memory refuses the lease too, so no FillEnded event follows.
       if (Coordinator.STORE_FULL.equals(skipped.reason())) {
         Meters.of(fills, FillOutcome.REFUSED).increment();
       }

@@ -11,7 +11,7 @@ import io.micrometer.core.instrument.Timer;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The lock meters for one value of the {@code lease} tag, or for all locks without that tag. */
+/** The meters of the locks that share a {@code lease} tag, or of all locks if tagging is off. */
 final class LeaseMeters {
   private static final String[] OPERATIONS = {"acquire", "extend", "release", Meters.OTHER};
 

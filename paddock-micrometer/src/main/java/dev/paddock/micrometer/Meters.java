@@ -23,9 +23,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Registers meters with common tags. Every other tag has a fixed set of values. */
+/** Registers meters, and adds a common set of tags to each. */
 final class Meters {
-  /** The tag value for anything outside the fixed set. */
+  /** The tag value for an operation or lock name that has no value of its own. */
   static final String OTHER = "other";
 
   private static final Duration[] BUCKETS = {
@@ -112,16 +112,14 @@ final class Meters {
         .register(registry);
   }
 
-  /** Registers a counter that reads its total from the supplier. */
   void total(String name, String description, DoubleSupplier value) {
-    // Micrometer holds the observed object weakly. The registry lives as long as the meter.
+    // Micrometer holds the observed object weakly, so pass the registry, which stays reachable.
     FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
         .description(description)
         .tags(tags)
         .register(registry);
   }
 
-  /** Creates a meter for each constant of an enum. */
   static <E extends Enum<E>, M> Map<E, M> perValue(Class<E> values, Function<E, M> meter) {
     Map<E, M> all = new EnumMap<>(values);
     for (E value : values.getEnumConstants()) {
@@ -148,7 +146,7 @@ final class Meters {
     return meter != null ? meter : requireNonNull(meters.get(OTHER.toUpperCase(Locale.ROOT)));
   }
 
-  /** Clamps a duration, because timers drop negative values. */
+  /** Replaces a negative duration with zero, because timers drop negative values. */
   static Duration atLeastZero(Duration duration) {
     return duration.isNegative() ? Duration.ZERO : duration;
   }

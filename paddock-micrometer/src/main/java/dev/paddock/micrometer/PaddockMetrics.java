@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  * LeaseLock lock = LeaseLock.newBuilder().store(uri).listener(metrics).build();
  * }</pre>
  *
- * <p>Every tag except {@code cache} has a fixed set of values. Tags never contain keys, and contain
- * lock names only if you set {@link Builder#leaseTag}. The meters of a cache are registered
- * together, at its first event at the latest, so later events create no tags and take no lock.
- * Meters stay in the registry when a Paddock closes.
+ * <p>Tags have a fixed set of values, except those that name a cache, load limit, outbox or lock.
+ * Tags never contain keys, and contain lock names only if you set {@link Builder#leaseTag}. The
+ * meters of a cache are registered together, at its first event at the latest, so later events
+ * create no tags and take no lock. Meters stay in the registry when a Paddock closes.
  *
  * <p>One instance may listen to several Paddocks and locks of a process; their counts are then
  * summed. Two instances with one registry need different {@link Builder#tags}, or the second one's
@@ -99,7 +99,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   }
 
   /**
-   * Works like {@link #monitor(Paddock)}, for an integration that has replay queues of its own.
+   * Works like {@link #monitor(Paddock)}, for an integration that queues failed invalidations
+   * itself.
    *
    * @param paddock a Paddock that has this listener
    * @param queued returns the size of the integration's queue for a cache name
@@ -110,7 +111,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   /**
    * Registers the meters of caches now, so that they show as zero before their first event. This
-   * covers the caches that the monitored Paddocks have built for their own values. Spring Boot
+   * covers the caches of the monitored Paddocks that store values in Paddock's format. Spring Boot
    * applications call it at startup.
    *
    * @param adopted the names of further caches, whose values the application stores itself
@@ -215,8 +216,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
 
     /**
-     * Sets whether timers publish histogram buckets, which make up most of a cache's time series.
-     * They do by default.
+     * Sets whether timers and summaries publish histogram buckets, which make up most of a cache's
+     * time series. They do by default.
      */
     public Builder histograms(boolean on) {
       histograms = on;

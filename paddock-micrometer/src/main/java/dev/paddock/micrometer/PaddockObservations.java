@@ -134,15 +134,15 @@ public final class PaddockObservations {
     }
   }
 
-  /** Starts observing a wait. Any thread may call this, so its current observation is ignored. */
-  @SuppressWarnings("try") // The scope is only opened and closed.
+  /** Starts observing a wait as a child of {@code parent}, whichever thread calls this. */
+  @SuppressWarnings("try") // The scope variable is never read.
   private Consumer<WaitEnd> startWait(String cache, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(WAIT_NAME, registry)
             .contextualName("wait for " + cache)
             .lowCardinalityKeyValue("cache", cache);
     observation.getContext().setParentObservation(parent);
-    // A tracer prefers the thread's current span to the parent observation.
+    // Make the parent current, because tracers prefer the thread's current span.
     try (Observation.Scope scope = parent == null ? Observation.Scope.NOOP : parent.openScope()) {
       observation.start();
     }
@@ -196,7 +196,7 @@ public final class PaddockObservations {
     return observation.start();
   }
 
-  @SuppressWarnings("try") // The scope is only opened and closed.
+  @SuppressWarnings("try") // The scope variable is never read.
   private static <K, V> @Nullable V load(
       Observation observation, Loader<K, V> loader, K key, LoadContext<K, V> context)
       throws Exception {
@@ -212,7 +212,7 @@ public final class PaddockObservations {
     }
   }
 
-  @SuppressWarnings("try") // The scope is only opened and closed.
+  @SuppressWarnings("try") // The scope variable is never read.
   private static <K, V> CompletionStage<? extends @Nullable V> loadAsync(
       Observation observation, AsyncLoader<K, V> loader, K key, LoadContext<K, V> context)
       throws Exception {
@@ -236,7 +236,7 @@ public final class PaddockObservations {
     }
   }
 
-  @SuppressWarnings("try") // The scope is only opened and closed.
+  @SuppressWarnings("try") // The scope variable is never read.
   private static <K, V> Map<? extends K, ? extends @Nullable V> loadAll(
       Observation observation, BulkLoader<K, V> loader, Set<K> keys, BulkContext<K, V> context)
       throws Exception {
@@ -252,7 +252,7 @@ public final class PaddockObservations {
     }
   }
 
-  @SuppressWarnings("try") // The scope is only opened and closed.
+  @SuppressWarnings("try") // The scope variable is never read.
   private static <K, V>
       CompletionStage<? extends Map<? extends K, ? extends @Nullable V>> loadAllAsync(
           Observation observation,

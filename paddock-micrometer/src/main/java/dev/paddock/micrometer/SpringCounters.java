@@ -35,7 +35,6 @@ final class SpringCounters {
             .register(registry);
   }
 
-  /** Returns counters that are not published. */
   static SpringCounters off(String cache) {
     return new SpringCounters(new CompositeMeterRegistry(), Tags.empty(), "", cache);
   }

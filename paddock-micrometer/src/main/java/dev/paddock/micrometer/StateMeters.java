@@ -34,7 +34,7 @@ final class StateMeters {
     register(paddock);
   }
 
-  /** Registers the gauges of a cache that was built after monitoring began. */
+  /** Registers any missing gauges at a cache's first event, since the cache may be new. */
   void onEvent(String cache) {
     if (!seen.contains(cache) && seen.add(cache)) {
       registerAll();

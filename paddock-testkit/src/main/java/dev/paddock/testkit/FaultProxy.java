@@ -154,10 +154,7 @@ public final class FaultProxy implements AutoCloseable {
     openLinks().forEach(link -> link.end(false));
   }
 
-  /**
-   * Copies the open connections, so that a loop that closes them does not also close a client's
-   * immediate reconnect.
-   */
+  /** Copies the open connections, so that closing them all spares a client that reconnects. */
   private List<Link> openLinks() {
     return List.copyOf(links);
   }

@@ -417,7 +417,7 @@ public abstract class FillStoreTck {
     assertThat(fill("a", entry(again, randomBytes(3)))).isEqualTo(FillOutcome.STORED);
   }
 
-  /** Simulates a client library that resends its pending commands after reconnecting. */
+  /** Tests that an acquire resent after an invalidation does not let the old load be stored. */
   @Test
   public final void acquire_replayedAfterAnInvalidate_bringsNoEndedEpochBack() {
     AcquireBuilder asked = requestBy("a");
@@ -975,7 +975,7 @@ public abstract class FillStoreTck {
   public final void release_firstGrantWithoutAWaiter_isFreeAtOnce() {
     AcquireReply lease = grant("a");
     assertThat(release("a", 0)).isTrue();
-    // A store may keep the record or delete it.
+    // A store may keep the released lease's record (LOST) or delete it (INVALIDATED).
     assertThat(extend("a", lease, LONG_MILLIS, GRACE))
         .isIn(ExtendOutcome.LOST, ExtendOutcome.INVALIDATED);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
@@ -1611,7 +1611,7 @@ public abstract class FillStoreTck {
     return requireNonNull(store.markers());
   }
 
-  /** Tests that only a loss or an invalidation changes a marker's version. */
+  /** Tests that a tag's marker key changes its version only when recreated or invalidated. */
   @Test
   public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
     MarkerStore markers = markers();

@@ -105,7 +105,7 @@ final class InMemoryChannels {
     }
   }
 
-  /** Sends what a command has published. The caller must not hold the lock. */
+  /** Delivers published messages to their subscribers. Call it without the server's lock. */
   void publish(List<RedisKeyspace.Message> messages) {
     for (RedisKeyspace.Message message : messages) {
       receivers(message).forEach(each -> each.send(message.text()));

@@ -213,7 +213,7 @@ final class InMemoryConnection implements RedisTransport {
     }
   }
 
-  /** Delivers a request to the server zero, one or two times, as its fate specifies. */
+  /** Delivers a request or pub/sub message zero, one or two times, as {@code fate} specifies. */
   private void deliverToServer(RequestFate fate, Runnable onServer) {
     if (!fate.executed()) {
       return;
@@ -228,7 +228,7 @@ final class InMemoryConnection implements RedisTransport {
     }
   }
 
-  /** Runs a request now, or when the current {@code CLIENT PAUSE} ends. */
+  /** Runs a task now, or when the current {@code CLIENT PAUSE} ends. */
   private void runWhenUnpaused(Runnable onServer) {
     long left = server.pauseLeftMillis();
     if (left > 0) {

@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  * only its declared keys, which must share a slot. Its clock is the environment's wall clock plus
  * any {@linkplain #stepClock offset}.
  *
- * <p>Two things differ from a real server, so scripts must avoid them: concatenating a number to a
- * string with {@code ..}, and ordering strings that contain bytes above 127.
+ * <p>Two Lua operations differ from a real server's, so scripts must avoid them: concatenating a
+ * number to a string with {@code ..}, and ordering strings that contain bytes above 127.
  *
  * <p>As a {@link RedisTransport}, this object is one client connection, and {@link #connect} opens
  * more. Requests execute immediately and replies arrive through the environment's executor, unless
@@ -420,13 +420,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   // Command execution
 
-  /** A reply, or an error, and the messages to send after it. */
+  /** A command's reply or error, and the pub/sub messages that the command published. */
   record ExecutionResult(
       @Nullable Object reply,
       @Nullable RedisReplyException error,
       List<RedisKeyspace.Message> messages) {}
 
-  /** A server-side operation that runs under the lock. */
   private interface Work {
     @Nullable Object run(List<RedisKeyspace.Message> messages);
   }

@@ -397,9 +397,7 @@ public abstract class LeaseStoreTck {
 
   // ---- minimum hold
 
-  /**
-   * A lock whose timers run only when the test advances its clock. The store keeps its own time.
-   */
+  /** A {@link LeaseLock} whose timers run in virtual time, independently of the store's clock. */
   private final class Client {
     final VirtualEnvironment clock = new VirtualEnvironment(random.nextLong());
     final LeaseLock lock;

@@ -20,7 +20,7 @@ final class RealTime {
 
   private RealTime() {}
 
-  /** Blocks until a stage completes. Polling would be too slow for thousands of replies. */
+  /** Blocks until a stage completes, and throws an AssertionError on timeout or interrupt. */
   static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     try {

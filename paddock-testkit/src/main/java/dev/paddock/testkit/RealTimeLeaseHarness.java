@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link LeaseStoreHarness} for real servers, in real time. It does not start or stop servers, so
- * a whole test class can share them; the suite uses a new lock name for each test. It is not
- * thread-safe.
+ * a whole test class can share them; each test uses a new lock name or releases its locks. It is
+ * not thread-safe.
  *
  * @since 0.1.0
  */

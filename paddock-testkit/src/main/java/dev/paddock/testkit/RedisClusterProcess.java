@@ -337,7 +337,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return master;
   }
 
-  /** Waits until the cluster is stable and a running master serves the key, and returns it. */
+  /** Waits until the cluster is stable and the key has a running master. Returns that master. */
   public RedisServerProcess awaitMaster(byte[] key) {
     await("a master of slot " + slotOf(key), () -> findMaster(slotOf(key)) != null);
     awaitStable();

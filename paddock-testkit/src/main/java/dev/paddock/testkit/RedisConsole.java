@@ -37,7 +37,7 @@ public interface RedisConsole {
   @Nullable Object command(Object... words);
 
   /**
-   * Reads the state of every key, one at a time.
+   * Reads the state of every key. On a real server, this is not atomic.
    *
    * @return the states by key, in no particular order
    * @throws dev.paddock.StoreException if there is no answer

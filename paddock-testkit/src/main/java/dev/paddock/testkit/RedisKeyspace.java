@@ -760,7 +760,7 @@ final class RedisKeyspace {
     return entry;
   }
 
-  /** Parses as strictly as Redis: no blanks, no plus, no leading zeros. */
+  /** Parses an integer as strictly as Redis does: no spaces, plus sign or leading zeros. */
   private static long integer(byte[] word) {
     String text = new String(word, ISO_8859_1);
     if (!isInteger(text)) {

@@ -336,7 +336,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /** Stops the process and deletes its directory. Calling it again has no effect. */
+  /** Kills the process and deletes its directory. Calling it again has no effect. */
   @Override
   public void close() {
     lock.lock();
@@ -471,7 +471,7 @@ public final class RedisServerProcess implements AutoCloseable {
         return;
       }
       if (gracefully) {
-        // A paused process cannot handle SIGTERM. If SIGCONT fails, it has already exited.
+        // Resume first, because a paused process cannot handle SIGTERM. It may have exited already.
         trySignal("CONT", running.pid());
         running.destroy();
         if (waitFor(running)) {

@@ -39,7 +39,7 @@ public record RequestFate(
     NONE,
     /** An error that shows that the request was not executed. */
     FAILURE,
-    /** An error with an unknown outcome. */
+    /** An error that leaves it unknown whether the request was executed. */
     UNKNOWN
   }
 

@@ -99,7 +99,7 @@ final class ScriptCache {
     return known == null ? new String(script, UTF_8) : known.text;
   }
 
-  /** Returns the same bytes in an array that the sender can't change. */
+  /** Returns a copy of the script's bytes, reusing the cached copy if there is one. */
   static byte[] stableCopy(byte[] script) {
     Script compiled = COMPILED.get(new ScriptBytes(script));
     return compiled == null ? script.clone() : compiled.bytes;
@@ -127,7 +127,7 @@ final class ScriptCache {
     }
   }
 
-  /** A map key that hashes only the length, because scripts are long and their lengths differ. */
+  /** A script's bytes as a map key. For speed, the hash code is just their length. */
   private static final class ScriptBytes {
     private final byte[] bytes;
 

@@ -48,10 +48,10 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class VirtualEnvironment implements Environment {
-  /** 2026-01-01T00:00:00Z, an arbitrary start. */
+  /** The initial wall-clock time, which is arbitrary: 2026-01-01T00:00:00Z. */
   private static final long WALL_START_MILLIS = 1_767_225_600_000L;
 
-  /** The number of steps without time passing after which the work counts as an endless loop. */
+  /** How many tasks and timers may run at one instant before an endless loop is assumed. */
   private static final int MAX_STEPS_PER_INSTANT = 1_000_000;
 
   private static final int MAX_LISTED_TIMERS = 20;
@@ -420,7 +420,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  /** Describes seed, time, tasks and timers, for messages. */
+  /** Describes the seed, the elapsed time and the pending work, for failure messages. */
   @Override
   public String toString() {
     lock.lock();

@@ -15,10 +15,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The local state of one of this store's leases, from its request to its release. */
+/** The in-memory state of one attempt to acquire a lock, from its request to its release. */
 final class Acquisition {
   /*
-   * A lease goes from requested to held to ending, and may skip held. Once it is ending, no late
+   * A lease can end before it is granted. Once it is released, lost or expired, no late
    * reply can mark it as held or extend it.
    *
    * Nodes have no TTL, so a local timer deletes the node. The timer starts when the reply arrives,
@@ -116,7 +116,7 @@ final class Acquisition {
     try {
       timer = environment.schedule(this::onTimer, expiryNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
-      // The lock is shutting down, and closing the store cleans up held leases.
+      // The LeaseLock is shutting down, and closing the store cleans up held leases.
       timer = null;
     }
   }

@@ -45,7 +45,7 @@ final class OrphanedNode {
       try {
         delete(nodes.path(lease.name()), mine);
       } catch (Exception e) {
-        // The client was closed, and its session with it.
+        // The client was closed, which ended its session and removed the node.
         mine.complete(false);
       }
     }

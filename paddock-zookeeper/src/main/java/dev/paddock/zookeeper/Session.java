@@ -35,7 +35,7 @@ final class Session {
   private final ReentrantLock lock = new ReentrantLock();
   private final SessionExpiryTracker expiryTracker;
 
-  /** Wraps a connected client. The leader heard from it at {@code leaderContactNanos} or later. */
+  /** Wraps a client whose last contact with the leader was at or after the given time. */
   Session(
       ZooKeeper handle, Environment environment, Duration commandTimeout, long leaderContactNanos) {
     this.handle = handle;
@@ -52,7 +52,7 @@ final class Session {
     }
   }
 
-  /** The result of a write, and the time until which the write proves the session to be alive. */
+  /** A write's result, and the earliest time at which the session can now expire. */
   record WriteResult<T>(T value, long aliveUntilNanos) {}
 
   @SuppressWarnings("ReferenceEquality") // Each session has its own handle.

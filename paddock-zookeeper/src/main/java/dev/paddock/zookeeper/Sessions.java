@@ -27,7 +27,7 @@ final class Sessions {
   private boolean closed;
   private Environment.@Nullable Timer heartbeatTimer;
 
-  /** A time before the current session began, or null if no such time is known. */
+  /** A lower bound for when the current or next session begins, or null if none is known. */
   private @Nullable Long earliestStartNanos;
 
   /** Tracks a client. {@code fresh} means that the client was started after {@code startNanos}. */

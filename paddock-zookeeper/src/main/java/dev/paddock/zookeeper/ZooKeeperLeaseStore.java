@@ -253,7 +253,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (!known.mayHaveHappened()) {
               acquisitions.remove(request.owner(), own);
             }
-            // If the node may have been created, the engine sends a release.
+            // If the node may have been created, LeaseLock sends a release.
             result.completeExceptionally(known);
           }
         });
@@ -344,7 +344,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return session.owns(node.stat()) && LeaseNodes.parseOwner(node.text()).equals(owner);
   }
 
-  /** Reads a lock's current node. The result is null if the node or the session is gone. */
+  /** Reads a lock's node, confirmed by a quorum. Yields null if the node or session is gone. */
   private CompletionStage<Session.@Nullable WriteResult<Session.Node>> readWithQuorum(
       String operation, Session session, String name) {
     String path;
@@ -374,7 +374,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private void reportLost(Acquisition own) {
     own.end();
     own.notifyWatchers(Signal.LOST);
-    // Release the node anyway, in case its session has survived.
+    // Still delete the node, because it remains if its session has survived.
     retryRelease(own);
   }
 
@@ -428,7 +428,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return one.copy();
   }
 
-  @SuppressWarnings("ReferenceEquality") // Tests which future was registered.
+  @SuppressWarnings("ReferenceEquality") // Compares the futures by identity.
   private static boolean isSameFuture(CompletableFuture<?> one, CompletableFuture<?> mine) {
     return one == mine;
   }
@@ -475,7 +475,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
   }
 
-  /** Schedules another release. Nodes have no TTL, so this goes on after the engine gives up. */
+  /** Schedules a release. Nodes have no TTL, so retries go on after the LeaseLock gives up. */
   private void retryRelease(Acquisition own) {
     if (closed.get() || !own.retryScheduled().compareAndSet(false, true)) {
       return;
@@ -587,7 +587,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
   }
 
-  /** Reports the leases of earlier sessions as lost, or all leases if there is no session. */
+  /** Reports the leases of earlier sessions as lost, or all leases if there is no connection. */
   private void reportOldSessionLeasesLost() {
     Session now = sessions.current();
     for (Acquisition own : acquisitions.values()) {

@@ -33,10 +33,10 @@ public final class ChildJvm {
     /** Called for each line that the process prints. */
     void line(String line);
 
-    /** Called if reading fails or {@link #line} throws. No more lines follow. */
+    /** Called if reading fails unexpectedly or {@link #line} throws. No more lines follow. */
     void garbled(String message);
 
-    /** Called when the process ends unexpectedly. */
+    /** Called when the output ends or becomes unreadable, unless the process was told to exit. */
     void gone();
   }
 

@@ -79,8 +79,8 @@ public final class DatabaseProcess {
   }
 
   /**
-   * Starts PgBouncer in transaction mode. Its databases {@code postgres} and {@code single} both
-   * map to {@code postgres}, and {@code single} has only one server connection.
+   * Starts PgBouncer in transaction mode. It offers the server's {@code postgres} database under
+   * that name, and as {@code single} with a pool of one connection.
    */
   public static DatabaseProcess pgBouncer(int postgresPort)
       throws IOException, InterruptedException {

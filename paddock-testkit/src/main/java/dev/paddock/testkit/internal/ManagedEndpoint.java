@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A loopback proxy that imitates the endpoint of a managed service in front of a real server. */
+/** A loopback proxy that makes a real Redis server behave like a managed cloud service. */
 @NullMarked
 public final class ManagedEndpoint implements AutoCloseable {
   /** Return this from {@link #commands} to close the connection. */
@@ -39,7 +39,7 @@ public final class ManagedEndpoint implements AutoCloseable {
   /** Rewrites commands. An empty result drops the command. */
   public volatile UnaryOperator<List<String>> commands = words -> words;
 
-  /** Rewrites each chunk of the replies. */
+  /** Rewrites the server's replies, one socket read at a time. */
   public volatile UnaryOperator<String> replies = chunk -> chunk;
 
   public ManagedEndpoint(int backend) throws IOException {

@@ -20,7 +20,7 @@ import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
-/** A scheduled job that starts on three instances at the same moment, with no option set. */
+/** Tests that a job under a lock with default options runs on only one of three instances. */
 @NullMarked
 public final class ScheduledJob {
   private static final int INSTANCES = 3;

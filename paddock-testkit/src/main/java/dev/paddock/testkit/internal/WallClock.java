@@ -18,7 +18,7 @@ public final class WallClock {
         + TimeUnit.NANOSECONDS.toMicros(now.getNano());
   }
 
-  /** Waits for an instant; returns immediately if it has passed. */
+  /** Sleeps until the given wall-clock time, or returns immediately if it has passed. */
   public static void sleepUntil(long atMicros) throws InterruptedException {
     for (long left = atMicros - micros(); left > 0; left = atMicros - micros()) {
       TimeUnit.MICROSECONDS.sleep(left);
