@@ -11,14 +11,14 @@ import java.util.List;
 /** The available benchmarks, in the order in which they are reported. */
 enum Benchmark {
   HIT("hit", "hits with one key per thread, against plain Lettuce"),
-  /** The baseline is a synchronous GET on one shared connection. */
+  /** Measures hits on one key, against a synchronous GET on one shared connection. */
   HOT_KEY("hot-key", "hits on one key from 64 threads, against plain Lettuce"),
-  /** Runs with one thread and with 16. */
+  /** Measures hits through Jedis, with one thread and with 16. */
   JEDIS("jedis", "hits through Jedis, against one plain connection per thread"),
-  /** One thread starts all the reads. */
+  /** Measures asynchronous hits, all started by one thread. */
   BURST("burst", "50,000 asynchronous reads of cached keys, against asynchronous Lettuce"),
   BULK("bulk", "getAll of 1,000 keys over a 200 ms round trip"),
-  /** One thread makes all the calls. */
+  /** Counts the Redis commands of calls that one thread makes. */
   COMMANDS("commands", "Redis commands per hit, cold fill and refresh"),
   /** Times the fills of one thread, after 5,000 warm-up fills. */
   COLD_FILL("cold-fill", "latency of a cold fill, against three sequential commands"),
@@ -29,17 +29,18 @@ enum Benchmark {
   HERD("herd", "thundering herd: 4 JVMs of 50 callers read a key that takes 200 ms to load"),
   HERD_SCALE("herd-scale", "commands per herd with 2, 4 and 8 JVMs, and with 200 callers per JVM"),
   /**
-   * Measures after five warm-up rounds. The baselines are a minimal single-flight, Paddock's
-   * scripts sent directly, and a polling SET NX lock.
+   * Measures fill throughput after five warm-up rounds. The baselines are a minimal single-flight
+   * and a polling SET NX lock.
    */
   FILLS("fills", "10,000 cold keys, 64 threads and 1 ms loads, against minimal single-flight"),
   /**
-   * Fails if two holds overlap or a fencing token does not grow. Redlock acquisitions are timed
-   * after 1,000 warm-up calls, without their releases. Unequal token counters force a COMMIT round.
-   * Redlock's baseline sends SET NX PX and HINCRBY to all servers, and awaits the slowest reply.
+   * Measures locks. Fails if two contended holds overlap or a fencing token does not grow. Redlock
+   * acquisitions are timed after 1,000 warm-up calls, without their releases. Unequal token
+   * counters force a COMMIT round. Redlock's baseline sends SET NX PX and HINCRBY to all servers,
+   * and awaits the slowest reply.
    */
   LEASE("lease", "locks: uncontended, contended by 4 JVMs of 4 threads, and Redlock on 5 servers"),
-  /** Pauses for 1 ms between holds. Fails if two holds overlap or a token does not grow. */
+  /** Measures a busy lock. Fails if two holds overlap or a fencing token does not grow. */
   CONTENTION(
       "contention", "4 JVMs of 4 threads on a lock with no work inside, against a SET NX loop"),
   SPRING("spring", "hits and a herd through @Cacheable, adopted, against RedisCacheManager alone"),
@@ -61,7 +62,7 @@ enum Benchmark {
   SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU"),
   SPRING_CLEAR("spring-clear", "latency and stale reads of a cache that is cleared often"),
   SPRING_DELETE("spring-delete", "old values that stay after deletes by another client"),
-  /** Uses the hit and miss workloads of {@link #SPRING_COST}. */
+  /** Runs the hits and 1 ms misses of {@link SpringMisses} with protection observing or off. */
   SPRING_OBSERVE(
       "spring-observe",
       "hits and misses with protection=observe or off, against RedisCacheManager"),
@@ -96,7 +97,7 @@ enum Benchmark {
   /** Measures the heap retained after reading many keys, and Redis memory with MEMORY USAGE. */
   MEMORY("memory", "retained heap, heap per in-flight load, and Redis memory per entry"),
   CPU("cpu", "CPU time of the JVMs and Redis per herd, against minimal single-flight"),
-  /** The baseline for joining a load is a map of futures. */
+  /** Measures a hit against a plain GET, and joining a load against a map of futures. */
   JOIN("join", "time and allocation of a hit and of joining an in-flight load (JMH)");
 
   private final String title;

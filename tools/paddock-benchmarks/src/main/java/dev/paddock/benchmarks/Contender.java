@@ -12,9 +12,9 @@ enum Contender {
   UNCACHED,
   /** A plain GET on one Lettuce connection, as the baseline for hits. */
   PLAIN_GET,
-  /** A claim script and a script that stores and publishes, without failure handling. */
+  /** One script takes a lease, and another stores and publishes. Failures are not handled. */
   SINGLE_FLIGHT,
-  /** GET, claim and store in sequence, padded to the length of Paddock's requests. */
+  /** GET, lease request and store in sequence, padded to the length of Paddock's requests. */
   THREE_COMMANDS,
   /** GET and Paddock's scripts, sent directly through Lettuce. */
   SCRIPTS_ONLY,

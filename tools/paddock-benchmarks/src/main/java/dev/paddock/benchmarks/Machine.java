@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Describes the hardware of a run. */
+/** Describes the CPU model and operating system of a run. */
 final class Machine {
   private Machine() {}
 

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Formats the leading results of a run, and its comparison of libraries, for the documentation. */
+/** Formats benchmark results as Markdown tables for the documentation. */
 final class MarkdownTables {
 
   private MarkdownTables() {}
@@ -105,7 +105,7 @@ final class MarkdownTables {
   }
 
   /**
-   * Formats a benchmark's results as a table with no target column, or returns "" if it has none.
+   * Formats a benchmark's results without ratios or targets. Returns "" if there are no results.
    */
   private static String valueTable(List<ResultLine> lines, Benchmark benchmark, String title) {
     String rows =

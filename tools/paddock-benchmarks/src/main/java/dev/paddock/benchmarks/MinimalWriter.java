@@ -28,7 +28,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The simplest cache writer that follows Paddock's protocol on a miss. It waits for the claim
+ * The simplest cache writer that follows Paddock's protocol on a miss. It waits for the lease
  * script, and sends the fill or release in the background, as Spring does with a put. It has no
  * waiting, renewal or failure handling, so it is a baseline and not a usable cache.
  */

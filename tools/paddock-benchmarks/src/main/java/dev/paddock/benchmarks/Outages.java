@@ -35,7 +35,6 @@ final class Outages {
   private static final long POLL_MILLIS = 5;
   private static final double MAX_RECOVERY_MILLIS = 2_000;
 
-  /** The ways in which Redis fails. */
   private enum Kind {
     FROZEN("frozen", "frozen") {
       @Override

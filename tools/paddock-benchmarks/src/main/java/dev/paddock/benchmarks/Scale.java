@@ -8,6 +8,7 @@ import java.util.List;
 
 /**
  * The sizes and durations of a run. A pair is one sample of Paddock and one of its baseline.
+ * Benchmarks without a size of their own derive one from these.
  *
  * @param hitPairs the pairs of hit samples for each thread count
  * @param sampleMillis the duration of a hit sample

@@ -9,7 +9,7 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 
-/** A baseline for cold fills that sends GET, a claim script and a store script in sequence. */
+/** A baseline for cold fills that sends GET, a lease script and a store script in sequence. */
 abstract class ScriptsReader implements Reader {
   /** The length of the header that Paddock stores before each value. */
   private static final int HEADER_BYTES = 99;

@@ -20,10 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The minimal single-flight across processes: a map of in-flight loads, a script that claims the
- * key, and a script that stores the value and publishes it.
+ * The minimal single-flight across processes: a map of in-flight loads, a script that takes the
+ * key's lease, and a script that stores the value and publishes it.
  *
- * <p>This is a baseline, not a usable cache. Claims are not renewed, a lost message blocks its
+ * <p>This is a baseline, not a usable cache. Leases are not renewed, a lost message blocks its
  * waiters forever, invalidation is not supported, and every process receives every value.
  */
 final class SingleFlightReader implements Reader {

@@ -21,7 +21,7 @@ final class SpringDeletes {
   enum Change {
     TWO_SAVES("two saves", 2, 2),
     MANY_SAVES("3 to 8 saves", 3, 8),
-    /** The first save evicts through the cache, which removes the receipt too. */
+    /** The first save evicts through the cache, so Paddock cannot detect the second one's DEL. */
     SAVE_AFTER_EVICTION("an eviction and a save", 2, 2);
 
     private final String label;

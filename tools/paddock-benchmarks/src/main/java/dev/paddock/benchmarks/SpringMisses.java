@@ -95,14 +95,14 @@ final class SpringMisses {
     this.worker = worker;
   }
 
-  /** Returns the results of {@code spring-miss} and {@code spring-cost}. */
+  /** Measures misses, hits, puts, evictions and clears on an adopted cache, in a new worker JVM. */
   static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {
       return new SpringMisses(testbed, worker).lines();
     }
   }
 
-  /** Returns the results of {@code spring-observe}. */
+  /** Measures hits and misses with {@code protection=observe} and {@code protection=off}. */
   static List<ResultLine> measureUnprotected(Testbed testbed)
       throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {
@@ -273,7 +273,7 @@ final class SpringMisses {
     await(expected + " keys", () -> Long.valueOf(expected).equals(redis.command("DBSIZE")));
   }
 
-  /** Waits for all values. Polls the cheap DBSIZE first, which also counts leases and receipts. */
+  /** Waits for all values. Polls the cheap DBSIZE first, which also counts Paddock's own keys. */
   private void awaitFills(long expected) throws InterruptedException {
     await(
         expected + " keys", () -> redis.command("DBSIZE") instanceof Long keys && keys >= expected);

@@ -156,7 +156,7 @@ final class Testbed implements AutoCloseable {
         - counts.getOrDefault("PING", 0L);
   }
 
-  /** Waits until no more commands arrive, and returns the command count. */
+  /** Waits up to about ten seconds for commands to stop arriving, and returns their count. */
   static long commandsWhenIdle(CommandCounter counter) throws InterruptedException {
     long count = commands(counter);
     int quiet = 0;

@@ -35,7 +35,10 @@ final class Throughput {
     }
   }
 
-  /** Measures Jedis. One thread cannot amortize Paddock's overhead, so its target is lower. */
+  /**
+   * Measures hits through Jedis. One thread cannot amortize Paddock's overhead, so its target is
+   * lower.
+   */
   static List<ResultLine> jedis(Testbed testbed) throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {
       return List.of(

@@ -39,7 +39,6 @@ final class ZipfFleet implements AutoCloseable {
   /** When a load ended, by {@link System#nanoTime}, and whether the old value was still there. */
   private record Load(long endNanos, boolean beforeExpiry) {}
 
-  /** The value that every load returns. */
   private final byte[] value = Worker.value();
 
   private final long loadMillis;

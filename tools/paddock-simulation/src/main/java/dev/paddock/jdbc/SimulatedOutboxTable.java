@@ -64,8 +64,8 @@ public final class SimulatedOutboxTable implements OutboxStore {
   }
 
   /**
-   * Returns the first due row of each state. Delivered rows are ordered by due time, because their
-   * state is a Redis generation ID, which the seed does not determine.
+   * Returns the row with the earliest due time in each state. Delivered rows are ordered by due
+   * time, because their state is a Redis generation ID, which the seed does not determine.
    */
   @Override
   public List<OutboxRow> heads() throws SQLException {

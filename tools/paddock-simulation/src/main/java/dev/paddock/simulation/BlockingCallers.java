@@ -19,7 +19,7 @@ final class BlockingCallers {
 
   private BlockingCallers() {}
 
-  /** Returns a proxy of the cache that sets the blocking flag on every claim and permit request. */
+  /** Returns a proxy of the cache that marks each request to load, or for a permit, as blocking. */
   static Cache<?, ?> of(Cache<?, ?> cache) {
     Object coordinator =
         proxy(

@@ -48,7 +48,10 @@ final class BypassRules {
             .anyMatch(other -> key.isInvalidated(other, load.releasedAt));
   }
 
-  /** Checks that a caller does not wait just after a veto or repeated failures in its process. */
+  /**
+   * Checks that a caller does not wait just after an uncacheable result or repeated failures in its
+   * process.
+   */
   private void checkBypass(TrafficCall call) {
     TrafficCall before = null;
     TrafficCall cause = null;
@@ -86,7 +89,7 @@ final class BypassRules {
     }
   }
 
-  /** Returns whether the call's process may have seen a cached value, which ends its bypass. */
+  /** Returns whether the call's process may have seen a cached value, so its callers wait again. */
   private boolean hasFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.ranLoad() && other.answer != null)

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Performs the cache operations of a plan. A {@link CacheCall} checks each result. */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class CacheOperations {
-  /** Additional keys for bulk reads. They are loaded, but their values are not checked. */
+  /** Additional keys for bulk operations. Their values are not checked for staleness. */
   private static final List<String> OTHER_KEYS = List.of("l", "m", "n");
 
   private static final int CONCURRENT_GETS = 3;
@@ -56,7 +56,7 @@ final class CacheOperations {
     calls.forEach(CacheCall::checkAnswered);
   }
 
-  /** Runs one step of the plan, unless the process is still starting or is frozen. */
+  /** Runs one step of the plan. If the process is starting or frozen, only CHANGE has an effect. */
   void run(CacheProcess process, Step step) {
     if (!process.isOpen() || process.machine.isFrozen()) {
       if (step.kind() == Kind.CHANGE) {

@@ -92,7 +92,7 @@ final class CachePlans {
     Kind.LONG_LOAD
   };
 
-  /** Omits server clock jumps, because tag invalidation is documented not to survive them. */
+  /** The faults for tagged caches. Omits server clock jumps, because tags rely on that clock. */
   static final Kind[] TAG_FAULTS =
       Stream.of(FAULTS).filter(kind -> kind != Kind.SERVER_STEP).toArray(Kind[]::new);
 

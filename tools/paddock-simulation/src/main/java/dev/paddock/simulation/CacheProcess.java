@@ -60,7 +60,7 @@ final class CacheProcess {
   /** Whether a read has queued the dropped invalidation again, as happens for adopted values. */
   private boolean requeued;
 
-  /** When the requeued invalidation was replayed. */
+  /** When the invalidation that overflowed the replay queue was finally replayed. */
   private long replayedNanos;
 
   CacheProcess(CacheWorld world, int slot, Environment networkEnv) {

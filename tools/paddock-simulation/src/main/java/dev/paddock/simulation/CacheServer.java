@@ -21,7 +21,7 @@ final class CacheServer {
   private final World world;
   private final CacheSettings settings;
 
-  /** Null until the first two-key request for the value reveals the key of its lease record. */
+  /** The protocol checks, or null until a request reveals the key of the lease record. */
   private @Nullable FillRules rules;
 
   CacheServer(World world, CacheSettings settings) {
@@ -48,7 +48,7 @@ final class CacheServer {
     }
   }
 
-  /** Returns whether the rules check a request: not if it is an MGET or concerns another key. */
+  /** Returns false for an MGET or a request for another key, which {@link FillRules} ignores. */
   private boolean isRelevant(RedisRequest request) {
     return request.keys().isEmpty()
         || (!request.name().equals("MGET") && StoreKey.of(request.keys().get(0)).equals(valueKey));

@@ -40,7 +40,7 @@ final class CacheWorld extends World {
   /** The loaders of all processes, including closed ones, whose loads may still be running. */
   private final List<CacheLoaders> loaders = new ArrayList<>();
 
-  /** Null until the first process has built its cache. */
+  /** The configuration that all processes share, or null until the first has built its cache. */
   private @Nullable CacheConfiguration<String, String> config;
 
   private boolean faultFree;

@@ -52,7 +52,7 @@ final class ClaimHistory {
     long failed = NEVER;
     boolean sent;
 
-    /** Whether Redis lost the write, or rejected its lease revocation. */
+    /** Whether Redis may have lost the write, or may have rejected its lease revocation. */
     boolean lost;
 
     private Write(Pod pod, Effect effect, String key, @Nullable Value madeByLoad) {
@@ -143,7 +143,7 @@ final class ClaimHistory {
     return begun;
   }
 
-  /** Reads a row from the source. */
+  /** Creates and records a unique value for a load or put, at the row's current version. */
   Value value(Pod pod, String key, @Nullable Write put) {
     Value value = new Value(pod, key, put);
     values.put(value.text, value);
@@ -275,7 +275,10 @@ final class ClaimHistory {
     }
   }
 
-  /** Checks that each put was sent, unless a later write superseded it or its revocation failed. */
+  /**
+   * Checks that each put was sent, unless a later write superseded it, the replay queue overflowed,
+   * or its lease revocation may have failed.
+   */
   void checkPutsWereSent(Pod pod) {
     for (Write put : writes) {
       if (put.pod.equals(pod)

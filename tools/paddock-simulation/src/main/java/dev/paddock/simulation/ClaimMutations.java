@@ -9,7 +9,10 @@ import static dev.paddock.simulation.Mutation.REDIS;
 
 import java.util.List;
 
-/** Mutations of the write order and the lease revocations of adopted caches. */
+/**
+ * Deliberate bugs in adopted caches: in write order, lease revocation, lease takeover, early
+ * refresh, and reads after a write.
+ */
 final class ClaimMutations {
   private static final String LEDGER = ENGINE + "adopt/UnconfirmedWrites.java";
   private static final String WRITES = ENGINE + "adopt/OrderedWrites.java";

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates applications that read and write an adopted cache themselves, and use the engine to
- * claim loads and order writes. {@link ClaimApp} is the application, and {@link ClaimHistory}
+ * share loads and order writes. {@link ClaimApp} is the application, and {@link ClaimHistory}
  * checks it.
  */
 final class ClaimWorld extends FleetWorld {
@@ -200,7 +200,7 @@ final class ClaimWorld extends FleetWorld {
 
   /** Reports each command's effect on a value to the {@link ClaimHistory}. */
   private final class ServerWatcher extends Watcher {
-    /** The connections on which a refused script was replaced by a plain DEL. */
+    /** The connections on which Redis rejected the delete script, so a plain DEL may follow. */
     private final Set<String> refused = new HashSet<>();
 
     private final RefreshRules refreshes = new RefreshRules(ClaimWorld.this);

@@ -9,7 +9,7 @@ import static dev.paddock.simulation.Mutation.REDIS;
 
 import java.util.List;
 
-/** Mutations of receipts and confirming loads, which the {@code deletes} world must detect. */
+/** Deliberate bugs in how Paddock detects another client's DEL and reloads after it. */
 final class DeleteMutations {
   private static final String RECEIPTS = ENGINE + "load/Receipts.java";
   private static final String ACQUIRE = REDIS + "get_or_acquire.lua";

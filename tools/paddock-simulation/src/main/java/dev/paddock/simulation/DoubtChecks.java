@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Checks that a key in doubt gets cached under a steady stream of read-write transactions (I43),
- * although their values differ and one in five rolls back.
+ * Checks that a key {@linkplain DoubtTracker in doubt} gets cached under a steady stream of
+ * read-write transactions (I43), although their values differ and one in five rolls back.
  */
 final class DoubtChecks {
   private static final String KEY = "c::doubt";

@@ -12,8 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks which processes have one key in doubt. With {@code confirm-loads=auto}, that lasts for an
- * hour after Redis has reported a plain delete to the process.
+ * Tracks which processes have one key <i>in doubt</i>, meaning that they expect clients without
+ * Paddock to delete it. With {@code confirm-loads=auto}, that lasts for an hour after Redis has
+ * reported such a delete to the process.
  */
 final class DoubtTracker {
   static final long DOUBT_NANOS = 3_600 * SECOND;

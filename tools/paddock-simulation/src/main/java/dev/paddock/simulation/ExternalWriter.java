@@ -29,7 +29,7 @@ final class ExternalWriter {
     TWICE("two saves in a row"),
     BURST("three to eight saves in a row"),
     BEFORE_COMMIT("a delete before the commit"),
-    /** The eviction removes the receipt too, so the key looks as if it had never been cached. */
+    /** The eviction removes Paddock's record of the last load too, so the save goes undetected. */
     AFTER_EVICTION("a save just after an eviction");
 
     final String text;
@@ -100,7 +100,7 @@ final class ExternalWriter {
     world.command("DEL", key);
   }
 
-  /** Records a plain delete. Call it just before the command runs. */
+  /** Records a DEL of the value alone. Call it just before the command runs. */
   void beforeDelete(String key) {
     Removed removed =
         world.valueAt(key) == null ? Removed.NOTHING : world.receipts(key).deleteValue();

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks takeovers of one key's lease (I23). The request must name the current lease, and its load
- * must be overdue. The deadline doubles with each earlier hedge. Only a read-write transaction may
- * take over sooner, and only if the key is in doubt.
+ * must be overdue. The deadline doubles with each earlier takeover. Only a read-write transaction
+ * may take over sooner, and only if the key is {@linkplain DoubtTracker in doubt}.
  */
 final class HedgeRules {
   private final World world;
@@ -53,7 +53,7 @@ final class HedgeRules {
     } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
       endsNanos = 0;
     } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
-      // A fill that only signals the waiters frees the lease too, although the epoch may stay.
+      // A fill that only wakes the waiters frees the lease too, although the epoch may stay.
       endsNanos = 0;
     } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
       // The load's metadata changed, and waiters may have seen either version.

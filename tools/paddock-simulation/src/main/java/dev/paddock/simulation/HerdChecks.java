@@ -20,9 +20,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the cost of receipts on a healthy Redis, by sending herds of callers to a key that has
- * lost its value in various ways. In {@code updates}, the callers of a key that is not in doubt run
- * in read-write transactions.
+ * Checks the cost of {@linkplain ReceiptRules receipts} on a healthy Redis, by sending herds of
+ * callers to a key that has lost its value in various ways. In {@code updates}, the callers of a
+ * key that is not in doubt run in read-write transactions.
  *
  * <p>I35: A herd loads once, or at most twice if its key is in doubt. A method that deletes its own
  * key stops loading although callers keep coming.
@@ -35,7 +35,9 @@ final class HerdChecks {
   private static final int HERDS = 6;
   private static final long SHORT_RECEIPT_MILLIS = 5_000;
 
-  /** The most loads before confirming stops: three loads, their confirmations, and a last load. */
+  /**
+   * The most loads of a method that deletes its own key: three, a reload after each, and one more.
+   */
   private static final int LOADS_UNTIL_CAP = 7;
 
   private enum Cause {

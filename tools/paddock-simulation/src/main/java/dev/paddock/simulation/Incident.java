@@ -44,11 +44,11 @@ record Incident(
   /** Which queries of a stream time out, however idle the source is. */
   enum Timeouts {
     NONE,
-    /** Only the query in the middle of the stream. */
+    /** Only the query in the middle of the stream times out. */
     ONE,
-    /** One in fifty, evenly spaced. */
+    /** Every fiftieth query times out. */
     RARE,
-    /** One in five, at random. */
+    /** One query in five times out, at random. */
     FREQUENT,
     ALL
   }

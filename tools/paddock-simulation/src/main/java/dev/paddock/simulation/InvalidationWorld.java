@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates invalidations under eviction (I16) and outages (I17). A process must see its own write
- * as soon as the call ends, even with an error. Other processes must see it once it has succeeded,
- * or after recovery.
+ * Simulates invalidations while Redis evicts keys (I16) or is unavailable (I17). A process must see
+ * its own write as soon as the call ends, even with an error. Other processes must see it once it
+ * has succeeded, or after recovery.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class InvalidationWorld extends FleetWorld {

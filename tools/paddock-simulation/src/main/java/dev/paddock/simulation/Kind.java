@@ -22,7 +22,6 @@ enum Kind {
   ACQUIRE,
   RUN,
   READ_REGISTER,
-  /** A bulk read. */
   GET_ALL,
   INVALIDATE_TAG,
   CLEAR,

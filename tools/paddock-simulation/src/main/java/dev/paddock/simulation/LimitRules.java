@@ -139,7 +139,10 @@ final class LimitRules {
     }
   }
 
-  /** Returns whether the call may have got another load's timeout under overload (I28). */
+  /**
+   * Returns whether the call may have got another load's timeout because the source was overloaded
+   * (I28).
+   */
   private boolean mayShareOverload(TrafficCall call) {
     SharingRules sharing = new SharingRules(world, history.of(call.arrival.key()));
     return !(call.answer instanceof TooManyLoadsException)
@@ -193,7 +196,7 @@ final class LimitRules {
     return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + SLACK;
   }
 
-  /** Whether the last timeout follows a long pause, or the last four are far apart on average. */
+  /** Returns whether the last timeout follows a long pause, or recent ones are many loads apart. */
   private boolean isRare(List<TrafficCall> own, int[] timeouts) {
     int last = timeouts.length - 1;
     long pause = own.get(timeouts[last]).loadEnd - own.get(timeouts[last - 1]).loadEnd;
@@ -204,8 +207,9 @@ final class LimitRules {
   }
 
   /**
-   * Checks I46, if there is a queue and each process can get a permit in time. With very few
-   * permits, the slow keys are still having their first timeouts when the run ends.
+   * Checks that most healthy keys load beside slow ones (I46), if there is a queue and each process
+   * can get a permit in time. With very few permits, the slow keys are still having their first
+   * timeouts when the run ends.
    */
   private void checkHealthyKeys(long noticed) {
     if (limit.maxQueued() == 0

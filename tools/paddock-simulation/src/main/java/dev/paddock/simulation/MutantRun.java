@@ -12,7 +12,7 @@ public final class MutantRun {
   private MutantRun() {}
 
   /**
-   * Runs seeds until an invariant is violated.
+   * Runs up to {@code count} seeds, and stops when an invariant is violated.
    *
    * @return the invariant, the seed, the number of runs and a description; empty if all passed
    */

@@ -8,7 +8,7 @@ import static dev.paddock.simulation.Mutation.ENGINE;
 
 import java.util.List;
 
-/** Mutations of the wait for a permit. */
+/** Deliberate bugs in how calls wait for a load limit's permit, and when they give up. */
 final class PermitMutations {
   private static final String POLICY = ENGINE + "load/WaitPolicy.java";
   private static final String WASTED = ENGINE + "limit/TimeoutBalance.java";

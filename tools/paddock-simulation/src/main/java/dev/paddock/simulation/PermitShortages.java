@@ -21,9 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>I25, I28: A caller may get a {@code TooManyLoadsException}, or a timeout before its key
  *       counts as overloaded. I45 and I47 apply instead.
- *   <li>I26, I27, I29: Neither the length of a wait is checked, nor whether a hedge has just asked
- *       Redis, because even a bypassing or hedging caller has to queue. In an outage, I44 applies
- *       instead.
+ *   <li>I26, I27, I29: Neither the length of a wait is checked, nor whether a second load has just
+ *       asked Redis, because every load has to queue. In an outage, I44 applies instead.
  *   <li>I10: A second load is allowed if the key has had a write, a slow load, a load that stored
  *       nothing, or a cancelled caller. A queued load may start long after the event that allowed
  *       it.

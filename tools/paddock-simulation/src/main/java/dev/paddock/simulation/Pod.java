@@ -30,7 +30,7 @@ final class Pod {
   final String name;
   final Machine machine;
 
-  /** The process's caches. The list is empty until it has connected. */
+  /** The process's string caches. Empty until it has connected, and in worlds with raw values. */
   final List<Cache<String, String>> caches = new ArrayList<>();
 
   /** When a read last failed to reach Redis, and so may have missed another process's write. */

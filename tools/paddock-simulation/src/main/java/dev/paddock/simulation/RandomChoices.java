@@ -16,7 +16,7 @@ import java.util.TreeSet;
 
 /** Decides which options a simulation run sets, and records the API methods that it uses. */
 final class RandomChoices {
-  /** A run sets options with one of these probabilities. All are below 0.5, to favor defaults. */
+  /** The possible probabilities of setting an option. All are below 0.5, to favor defaults. */
   private static final double[] DEFAULT_CHANCES = {0, 0.1, 0.3, 0.45, 0.45};
 
   private static final Map<String, Double> SHORT_TIMES =

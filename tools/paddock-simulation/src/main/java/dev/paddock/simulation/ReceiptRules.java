@@ -17,14 +17,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that every shared load of a key in doubt is confirmed, up to the limit on confirming loads
- * (I42), and that no other load is (I35). It derives one key's state from requests, replies and
- * deletes, and records it on each {@link TrafficCall} for the other checks.
+ * Checks the use of <i>receipts</i>: records that a load leaves in Redis, by which the next load
+ * detects another client's DEL. Checks that every shared load of a key {@linkplain DoubtTracker in
+ * doubt} is confirmed by a second load, up to the limit on confirming loads (I42), and that no
+ * other load is (I35). It derives one key's state from requests, replies and deletes, and records
+ * it on each {@link TrafficCall} for the other checks.
  */
 final class ReceiptRules {
   private static final int MAX_CONFIRMING_LOADS = 3;
 
-  /** How long Redis can still detect a plain delete after a load has ended without a value. */
+  /**
+   * How long Redis can still detect another client's DEL after a load has ended without a value.
+   */
   private static final long GRACE_NANOS = 59 * TrafficHistory.SECOND;
 
   /**
@@ -66,7 +70,7 @@ final class ReceiptRules {
     unconfirmed = false;
   }
 
-  /** Records a plain delete, and returns the kind of value that it removes. */
+  /** Records another client's DEL, and returns the kind of value that it removes. */
   Removed deleteValue() {
     deleted = true;
     return unconfirmed ? Removed.UNCONFIRMED_VALUE : Removed.VALUE;

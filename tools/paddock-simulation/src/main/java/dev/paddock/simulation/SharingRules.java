@@ -16,9 +16,9 @@ import java.util.Objects;
 /**
  * Checks which results the callers of one key may share (I25), also under overload (I28).
  *
- * <p>I34: A caller that misses after a plain delete never gets an earlier load's value, if the key
- * had a receipt or was in doubt. This does not hold at the limit on confirming loads, or after a
- * Redis fault.
+ * <p>I34: A caller that misses after another client's DEL never gets an earlier load's value, if
+ * the key had a {@linkplain ReceiptRules receipt} or was {@linkplain DoubtTracker in doubt}. This
+ * does not hold at the limit on confirming loads, or after a Redis fault.
  *
  * <p>I47: A call that gets no permit may share only the latest timeout of its own process, from a
  * load with equal arguments. It never shares another tenant's. If it holds a connection, it never
@@ -222,8 +222,8 @@ final class SharingRules {
   }
 
   /**
-   * Returns whether the waiter must load for itself after a timeout, because it holds a database
-   * connection and the load that timed out did not.
+   * Returns whether the waiter may have to load for itself after a timeout, because it holds a
+   * database connection and the load that timed out did not.
    */
   private boolean cannotShareTimeout(TrafficCall waiter, TrafficCall latest) {
     return waiter.transaction != null
@@ -243,16 +243,16 @@ final class SharingRules {
             .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
   }
 
-  /**
-   * Returns whether the waiter has seen two loads lose their lease, and so may load without one.
-   */
+  /** Returns whether the waiter may have seen two loads lose their leases, and so needs none. */
   private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
         && key.otherLoads(waiter, waiter.missedAt, time).filter(load -> isLost(load, time)).count()
             >= 2;
   }
 
-  /** Returns whether a load lost its lease by cancellation, invalidation or an overdue commit. */
+  /**
+   * Returns whether a load may have lost its lease by cancellation, invalidation or a late commit.
+   */
   private boolean isLost(TrafficCall load, long time) {
     return load.ending == Ending.CANCELLED
         || key.isInvalidated(load, time)

@@ -64,7 +64,8 @@ final class TrafficApp {
     this.pod = pod;
     this.caches = caches;
     this.redis = new TrafficConnection(world, pod);
-    // Use the first cache: only an Incident has several, and it makes no puts or evictions.
+    // Use the first cache: only an Incident has several, and an Incident makes no puts or
+    // evictions.
     this.writes = Coordinator.of(caches.get(0)).writes();
   }
 
@@ -227,8 +228,8 @@ final class TrafficApp {
               call.mayWrite(),
               call.hasDeferredPuts,
               null);
-      // If the transaction has evicted this key, revoke the key's leases before claiming it. The
-      // Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.
+      // If the transaction has evicted this key, revoke the key's leases before asking to load it.
+      // The Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.
       return world.isControl
           ? load(null)
           : (hasDeferredPut() ? DONE : fenceIfEvicted(call.transaction, redisKey))

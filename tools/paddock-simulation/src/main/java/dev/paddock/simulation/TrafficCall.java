@@ -26,10 +26,9 @@ final class TrafficCall {
     INTERRUPT
   }
 
-  /** How a load has ended. */
   enum Ending {
     VALUE,
-    /** The result was null, or was vetoed as by {@code unless}. */
+    /** The result was null, or the application declined to cache it, as with {@code unless}. */
     UNSTORED,
     /** The method threw, or its transaction rolled back. */
     FAILED,
@@ -87,10 +86,13 @@ final class TrafficCall {
   /** Whether the value was sent to Redis as unconfirmed, so that later callers load again. */
   boolean unconfirmed;
 
-  /** Whether Paddock must notice a plain delete during this load, and withhold its value (I34). */
+  /**
+   * Whether Paddock must notice another client's DEL during this load, and withhold its value
+   * (I34).
+   */
   boolean detectsDeletes;
 
-  /** Whether Redis reported a plain delete when it granted this load. */
+  /** Whether Redis reported another client's DEL when this load's lease was requested. */
   boolean followsDelete;
 
   /** The value in Redis shortly after this load's transaction ended. */
@@ -138,7 +140,7 @@ final class TrafficCall {
     return ending == Ending.FAILED || ending == Ending.TIMED_OUT;
   }
 
-  /** Returns whether the load failed, returned null or was vetoed. */
+  /** Returns whether the load failed, or returned null or another result that is not cached. */
   boolean yieldedNoValue() {
     return hasFailed() || ending == Ending.UNSTORED;
   }

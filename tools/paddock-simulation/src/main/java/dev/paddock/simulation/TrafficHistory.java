@@ -24,7 +24,7 @@ final class TrafficHistory {
   /** A put or an eviction. */
   record Write(long at, boolean isPut) {}
 
-  /** A plain delete, and the kind of value that it has removed. */
+  /** A DEL of a value without its lease record, and the kind of value that it removed. */
   record Delete(long at, Removed removed) {
     /**
      * Returns whether this delete may have invalidated the load by that time. A confirming load is
@@ -92,7 +92,7 @@ final class TrafficHistory {
   /** The time from which Redis faults no longer have any effect. */
   long recoveredAt = NEVER;
 
-  /** When the last fault of Redis ended. */
+  /** When the last Redis fault so far ends. */
   long faultsEnd;
 
   /** Whether Redis has answered throughout, although it may have refused writes. */
@@ -121,7 +121,7 @@ final class TrafficHistory {
     deletes.computeIfAbsent(key, any -> new ArrayList<>()).add(delete);
   }
 
-  /** Returns the call that loaded a value, or null if the value came from a put or a signal. */
+  /** Returns the call that loaded a value, or null if the argument is not a loaded value. */
   @Nullable TrafficCall loadOf(@Nullable Object value) {
     return value instanceof String name ? byName.get(name) : null;
   }

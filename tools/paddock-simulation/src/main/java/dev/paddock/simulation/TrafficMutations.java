@@ -8,7 +8,7 @@ import static dev.paddock.simulation.Mutation.ENGINE;
 
 import java.util.List;
 
-/** Mutations of the waiting rule. */
+/** Deliberate bugs in when callers wait for a load, share its outcome or run their own. */
 final class TrafficMutations {
   private static final String POLICY = ENGINE + "load/WaitPolicy.java";
   private static final String RECENT = ENGINE + "load/RecentUnstoredLoads.java";

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It has 1 to 16 processes, streams and herds of calls, and load times that may be heavy-tailed.
  * It may add evictions, puts, read-only transactions that defer their puts, tenants that share a
- * signal, and temporary faults of Redis and the source. {@link Fate} lists how a load can end,
- * apart from a timeout.
+ * lease, and temporary faults of Redis and the source. {@link Fate} lists how a load can end, apart
+ * from a timeout.
  */
 final class TrafficShape {
   static final List<Kind> SOURCE_FAULTS = List.of(Kind.DATABASE_STALL, Kind.DATABASE_DOWN);
@@ -48,7 +48,7 @@ final class TrafficShape {
   final int processes;
   final int keys;
 
-  /** Whether two tenants store their own values for each key, but share its lease and signal. */
+  /** Whether two tenants store their own values for each key, but share its lease. */
   final boolean hasTenants;
 
   /** Whether the method has an argument that is not part of its key. */

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * without it.
  *
  * <p>The callers' results are always checked. Waiting times and load counts are checked until the
- * first Redis fault and again after recovery. The waiting rule is not checked in {@code updates}.
+ * first Redis fault and again after recovery. {@link WaitingRules} and {@link BypassRules} do not
+ * apply to {@code updates}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The processes count their unanswered calls.
 final class TrafficWorld extends FleetWorld {
@@ -327,7 +328,7 @@ final class TrafficWorld extends FleetWorld {
     history.recordWrite(key, new TrafficHistory.Write(scheduler.now(), value != null));
   }
 
-  /** Whether a call has waited, and neither a fault of Redis nor the load limit explains that. */
+  /** Returns whether a call waited, and neither a Redis fault nor the load limit can explain it. */
   boolean waitsOnlyForLoads(TrafficCall call) {
     return call.waitEnd() - call.missedAt > TrafficHistory.SLACK
         && history.isFaultFree(call.waitEnd())
@@ -419,7 +420,10 @@ final class TrafficWorld extends FleetWorld {
     receipts(key).onEvicted();
   }
 
-  /** Returns whether a read-write transaction is asking for a key that may be in doubt. */
+  /**
+   * Returns whether a read-write transaction may be asking for a key {@linkplain DoubtTracker in
+   * doubt}.
+   */
   private boolean mayTakeOverEarly(int process, String key) {
     long now = scheduler.now();
     return receipts(key).doubts.mayBeInDoubt(process, now, now)

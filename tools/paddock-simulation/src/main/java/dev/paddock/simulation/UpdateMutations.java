@@ -8,7 +8,7 @@ import static dev.paddock.simulation.Mutation.ENGINE;
 
 import java.util.List;
 
-/** Mutations of the rules for transactions and keys in doubt, which {@code updates} must detect. */
+/** Deliberate bugs in how transactions load, and in how keys load after another client's DEL. */
 final class UpdateMutations {
   private static final String DOUBTS = ENGINE + "load/KeysInDoubt.java";
   private static final String RECEIPTS = ENGINE + "load/Receipts.java";

@@ -15,8 +15,8 @@ import dev.paddock.simulation.TrafficCall.Ending;
  * recovery.
  *
  * <ul>
- *   <li>I38: A transaction that misses a key that it has evicted, or one in doubt, runs its own
- *       method immediately.
+ *   <li>I38: A transaction that misses a key that it has evicted, or one {@linkplain DoubtTracker
+ *       in doubt}, runs its own method immediately.
  *   <li>I39: After its put, an evicting transaction neither reads nor leaves behind the value of a
  *       load that ended earlier. The same holds if Redis reported a plain delete with its grant.
  *       Any other transaction's value for a key in doubt replaces those of the loads that began and
@@ -63,7 +63,7 @@ final class UpdateRules {
     return load.hasEvicted() || (load.followsDelete && isInDoubt(load, load.missedAt));
   }
 
-  /** Checks I38. A transaction must load for itself, because no other query sees its change. */
+  /** Checks that a transaction that may have changed the row loads it itself, immediately (I38). */
   private void checkOwnLoad(TrafficCall call) {
     boolean due = call.hasEvicted() || isInDoubt(call, call.missedAt);
     if (!call.ranLoad()
@@ -107,14 +107,20 @@ final class UpdateRules {
         && (isKnownWriter(own) || hasOvertaken(own, other));
   }
 
-  /** Returns whether the transaction loaded a key in doubt after the other load had begun. */
+  /**
+   * Returns whether the transaction loaded a key {@linkplain DoubtTracker in doubt} after the other
+   * load had begun.
+   */
   private boolean hasOvertaken(TrafficCall own, TrafficCall other) {
     return isInDoubt(own, own.missedAt)
         && other.loadStart < own.missedAt - SLACK
         && !key.isRevoked(own.missedAt, own.releasedAt + SLACK);
   }
 
-  /** Returns whether the call loaded a key in doubt, and nobody can have taken over its lease. */
+  /**
+   * Returns whether the call loaded a key {@linkplain DoubtTracker in doubt}, and nobody can have
+   * taken over its lease.
+   */
   private boolean isLastLoadOfKeyInDoubt(TrafficCall own) {
     return isInDoubt(own, own.missedAt)
         && key.calls().stream()

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks the current version of one row, and its <i>floor</i>: the oldest version that a read may
- * return. A completed invalidation raises the floor for all reads that begin after it.
+ * Tracks the current version of one row, and the oldest version that a read may return. A completed
+ * invalidation or put raises that minimum for all reads that begin after it.
  */
 final class VersionOracle {
   private long version = 1;
@@ -79,7 +79,7 @@ final class VersionOracle {
     return certain[0];
   }
 
-  /** Raises the floor for all processes. */
+  /** Raises the oldest version that any process may read. */
   void raiseFloor(WriteStart begun, long certain) {
     // If Redis was rolled back since the write began, it may have lost the write.
     if (begun.rollbacks() == rollbacks) {
@@ -87,7 +87,7 @@ final class VersionOracle {
     }
   }
 
-  /** Resets the floor, because Redis may hold older values again. */
+  /** Allows reads of any version, because Redis may hold older values again. */
   void onRollback() {
     rollbacks++;
     floor = 0;

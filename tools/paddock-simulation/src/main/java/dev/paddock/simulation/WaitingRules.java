@@ -74,7 +74,7 @@ final class WaitingRules {
       }
       boolean signalled = maySignal(call, awaited, from);
       if (signalled) {
-        // Another tenant's signal makes the caller claim the key again, with no failures counted.
+        // A caller that another tenant wakes asks for the lease again, with no failures counted.
         failures = 0;
       }
       if (key.otherLoads(call, from - 1, from - 1)
@@ -106,20 +106,26 @@ final class WaitingRules {
                 .anyMatch(other -> other.waitsAt(end) && other.answeredAt <= end + SLACK));
   }
 
-  /** Returns whether a local hedge began as the load ended, so that waiters missed its outcome. */
+  /**
+   * Returns whether the call's process may have taken over the load just as it ended, so that
+   * waiters missed its outcome.
+   */
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
     return key.otherLoads(call, load.releasedAt - SLACK, load.releasedAt + SLACK)
         .filter(hedge -> hedge.sharesProcess(call) && hedge.loadStart >= load.releasedAt - SLACK)
         .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
-  /** Returns whether the waiters switched to a hedge that was lost, and missed this load's end. */
+  /**
+   * Returns whether waiters may have missed this load's end, because they had switched to a second
+   * load that gave them no usable outcome.
+   */
   private boolean hasLostHedge(TrafficCall load) {
     return key.otherLoads(load, load.releasedAt - SLACK, load.releasedAt)
         .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
   }
 
-  /** Returns whether a hedge ended first but unconfirmed, so waiters await its confirming load. */
+  /** Returns whether a second load ended first, with a value that its waiters must load again. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
     return key.otherLoads(load, load.loadStart, load.releasedAt)
         .anyMatch(
@@ -127,21 +133,24 @@ final class WaitingRules {
                 hedge.unconfirmed && hedge.releasedAt <= load.releasedAt && mayHedge(hedge, load));
   }
 
-  /** Returns whether the load may become overdue. Waiters do not count such a load as lost. */
+  /** Returns whether the load may become overdue, so that a waiter starts a second one. */
   private boolean mayBeHedged(TrafficCall load) {
     return world.shape.transactions || load.loadNanos() >= SECOND - SLACK;
   }
 
-  /** Returns whether a load may be lost: it gives its waiters no value, veto or failure. */
+  /**
+   * Returns whether waiters may be unable to use a load's outcome, because the load was cancelled
+   * or invalidated, must be confirmed by a second load, or belongs to another tenant.
+   */
   private boolean isLost(TrafficCall load) {
     return load.ending == Ending.CANCELLED
         || load.unconfirmed
         || key.isInvalidated(load, load.releasedAt + SLACK)
-        // Another tenant cannot use this value, so it has to claim the key again.
+        // Another tenant cannot use this value, so it has to ask for the lease again.
         || (world.shape.hasTenants && load.ending == Ending.VALUE);
   }
 
-  /** Checks that a load with a waiter is hedged once it is overdue (I29). */
+  /** Checks that a waiter starts a second load once the first is overdue (I29). */
   private void checkHedged(TrafficCall call) {
     List<TrafficCall> running = key.otherLoads(call, call.missedAt, call.missedAt + SLACK).toList();
     if (running.size() == 1) {
@@ -156,7 +165,7 @@ final class WaitingRules {
     }
   }
 
-  /** Returns the longest delay before the first hedge of a load that starts at the given time. */
+  /** Returns the longest that a load starting at this time can run before it counts as overdue. */
   private static long maxHedgeDelay(TrafficWorld world, long time) {
     long longest = world.shape.medianMillis * 1_000_000L;
     for (TrafficCall load : world.history.calls) {
@@ -165,7 +174,10 @@ final class WaitingRules {
     return Math.max(world.isWarm ? SECOND : 5 * SECOND, 3 * (longest + SLACK)) + SECOND / 10;
   }
 
-  /** Returns whether a hedge is allowed. It may start early if only the hedger has a connection. */
+  /**
+   * Returns whether {@code hedge} may run beside {@code load}: after a second, or sooner if only
+   * {@code hedge} has a database connection.
+   */
   static boolean mayHedge(TrafficCall hedge, TrafficCall load) {
     return hedge.loadStart - load.loadStart >= SECOND - SLACK
         || (hedge.transaction != null && load.transaction == null);
@@ -226,8 +238,8 @@ final class WaitingRules {
   }
 
   /**
-   * Returns whether the call may load without waiting: a recent load was vetoed or two have failed,
-   * and the call's process has loaded no value since.
+   * Returns whether the call may load without waiting: a recent result was uncacheable or two loads
+   * have failed, and the call's process has loaded no value since.
    */
   private boolean mayBypass(TrafficCall call) {
     long since = 0;
@@ -290,7 +302,9 @@ final class WaitingRules {
                     .anyMatch(other -> waiter.waitsAt(other.releasedAt)));
   }
 
-  /** Returns whether this load serves a local waiter that has already waited for two lost loads. */
+  /**
+   * Returns whether a waiter in this process may have had no usable value from two loads already.
+   */
   private boolean followsLostLoads(TrafficCall call, List<TrafficCall> beside) {
     long now = call.loadStart;
     boolean shares =
@@ -309,7 +323,9 @@ final class WaitingRules {
                         >= 2);
   }
 
-  /** Checks that after an outage, a waiter asks Redis before it hedges a local load (I29). */
+  /**
+   * Checks that after an outage, a waiter asks Redis before it duplicates a slow local load (I29).
+   */
   private void checkHedgeAfterOutage(TrafficCall call) {
     long now = call.loadStart;
     // The circuit breaker closes within a second and one timeout.

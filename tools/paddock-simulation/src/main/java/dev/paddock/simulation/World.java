@@ -321,7 +321,7 @@ abstract class World {
     }
   }
 
-  /** Runs until the condition holds or the time is up, and returns whether it holds. */
+  /** Runs until the condition holds, time is up or an invariant fails; returns the condition. */
   boolean runUntil(Duration limit, BooleanSupplier condition) {
     scheduler.runUntil(
         () -> hasViolation() || condition.getAsBoolean(), scheduler.now() + limit.toNanos());

@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * The scenarios that {@code --world} selects. Except in {@link #TRAFFIC} and the three worlds that
- * extend it, each run has three processes and about 20 to 60 operations.
+ * extend it, each run has three processes and a plan of about 20 to 60 operations.
  */
 enum WorldType {
   /** One cache key and a versioned source, with short TTLs, leases and waits. */

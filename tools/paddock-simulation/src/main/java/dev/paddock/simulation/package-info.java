@@ -31,12 +31,12 @@
  *       workloads for the recommended limit.
  * </ul>
  *
- * <p>A <i>plain delete</i> is a DEL from a client without Paddock. A load leaves a <i>receipt</i>
- * in Redis, by which the next load detects such a delete. The key is then <i>in doubt</i> for an
- * hour, and a second load must <i>confirm</i> a shared value. A <i>hedge</i> is an additional load
- * that starts when the first is overdue. A result is <i>vetoed</i> if the application declines to
- * cache it, as with {@code unless}. A <i>signal</i> tells waiters to read a key again, without
- * carrying the value.
+ * <p>I1, I2 and so on are constants of {@code Invariant}. A <i>plain delete</i> is a DEL from a
+ * client without Paddock. A load leaves a <i>receipt</i> in Redis, by which the next load detects
+ * such a delete. The key is then <i>in doubt</i> for an hour, and a second load must <i>confirm</i>
+ * a shared value. A <i>hedge</i> is an additional load that starts when the first is overdue. A
+ * result is <i>vetoed</i> if the application declines to cache it, as with {@code unless}. A
+ * <i>signal</i> tells waiters to read a key again, without carrying the value.
  *
  * <p>{@code Simulator} runs many seeds and shrinks a failing plan. Each {@code Mutation} is a
  * deliberate bug that the checks must catch.
