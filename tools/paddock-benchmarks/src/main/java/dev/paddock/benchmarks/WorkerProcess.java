@@ -72,7 +72,6 @@ final class WorkerProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Kills the worker immediately. */
   void destroy() {
     process.destroy();
   }

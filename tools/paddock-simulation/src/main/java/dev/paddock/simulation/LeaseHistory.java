@@ -202,7 +202,6 @@ final class LeaseHistory {
     }
   }
 
-  /** A lease that a process was given. */
   private final class GrantedLease {
     final LeaseProcess process;
     final Lease lease;

@@ -19,7 +19,6 @@ final class Scheduler {
   private long nowNanos;
   private long nextNumber;
 
-  /** A scheduled task that can be cancelled. */
   static final class Event implements Comparable<Event> {
     private final long dueNanos;
     private final long number;

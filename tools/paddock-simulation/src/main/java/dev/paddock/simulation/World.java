@@ -123,7 +123,6 @@ abstract class World {
   /** Called just before a server's clock jumps. */
   abstract void beforeClockJump(int server);
 
-  /** Starts the processes. */
   abstract void start();
 
   /** Checks that all work finishes, after the faults have ended. */
