@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Runs {@code change_log.lua}, which records and reads when keys were last invalidated. */
+/** Runs {@code change_log.lua}, which tracks when keys and caches were last invalidated. */
 final class ChangeLogCalls {
 
   static final ScriptText SCRIPT =

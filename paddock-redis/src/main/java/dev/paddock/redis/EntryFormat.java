@@ -62,10 +62,10 @@ final class EntryFormat {
   private EntryFormat() {}
 
   /**
-   * Encodes an entry. Points in time and the load time are clamped to their width; a negative entry
-   * is stored without payload.
+   * Encodes an entry. Timestamps and the load time are clamped to their field width; a negative
+   * entry is stored without payload.
    *
-   * @throws IllegalArgumentException if the seq does not fit
+   * @throws IllegalArgumentException if the sequence number or the tags do not fit in the header
    */
   static byte[] encode(StoredEntry entry) {
     byte[] payload = entry.payload();
@@ -241,7 +241,7 @@ final class EntryFormat {
     return count * VERSION_DIGITS + 2;
   }
 
-  /** Adds the marker versions that follow the tags. Any other extension is skipped. */
+  /** Adds the versions of the cache's and tags' invalidation markers, if the header has them. */
   private static StoredEntry withVersions(StoredEntry entry, byte[] bytes, int end) {
     List<String> tags = entry.tags();
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
@@ -257,7 +257,7 @@ final class EntryFormat {
     }
     for (int i = 0; i < versions.length; i++) {
       int from = at + 1 + i * VERSION_DIGITS;
-      // Give a damaged version a value that no marker has, so that it causes a miss.
+      // Give a damaged version a value that matches no invalidation marker, which causes a miss.
       versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
     }
     return entry.withMarkerVersions(List.of(versions));

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Receives a lock's release notifications, and wakes this process when it is next in the queue. */
+/** Receives a lock's release notifications, and wakes this process by its position in the queue. */
 final class LeaseQueue implements HintSubscription {
   /*
    * A release publishes the queue of waiting processes. The first one requests the lock right away.
@@ -152,7 +152,10 @@ final class LeaseQueue implements HintSubscription {
     wakeUp.run();
   }
 
-  /** Removes and returns the queue to send with a request. Empty unless this process was woken. */
+  /**
+   * Removes and returns the waiting processes to send with the next acquire. The result is empty
+   * unless a release has woken this process.
+   */
   String takeQueue() {
     lock.lock();
     try {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the replies of lock scripts: a status, the server's time and further fields. */
+/** Decodes the replies of lock scripts: a status, usually the server's time, and further fields. */
 final class LeaseReplies {
   private static final int MIN_FIELDS = 2;
   private static final int EXPIRY_FIELDS = 3;
@@ -29,10 +29,7 @@ final class LeaseReplies {
     T decode(List<byte[]> reply) throws MalformedReply;
   }
 
-  /**
-   * Decodes a reply and reports its server time to the clock. The reply to a release contains no
-   * time.
-   */
+  /** Decodes a reply, and passes the server's time to {@code clock} if the reply includes it. */
   static <T> T decode(
       @Nullable List<byte[]> reply, Replies.ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {

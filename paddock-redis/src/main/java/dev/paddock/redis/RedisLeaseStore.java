@@ -192,7 +192,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
 
   /**
    * Returns false if the store waits for replicas. A hand-over combines a release with the next
-   * acquire, so it would make the release wait for them too.
+   * acquire, so the release would have to wait for the replicas too.
    */
   @Override
   public boolean handsOver() {
@@ -204,7 +204,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return requiredAcks == 0 ? commandTimeout : commandTimeout.multipliedBy(2);
   }
 
-  /** Waits for replicas if the command wrote a lease, and fails if too few acknowledge it. */
+  /** Waits for the required replicas, if any, after a write. Fails if too few acknowledge it. */
   private <T> CompletionStage<T> awaitAcks(
       String operation, String name, Object server, T reply, boolean written) {
     if (!written || !(transport instanceof ReplicaAcks replicas) || requiredAcks == 0) {
@@ -373,7 +373,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[][] keys = LeaseKeys.leaseOnly(name);
     Supplier<CompletionStage<Boolean>> command =
         () -> call(script, "RELEASE", name, keys, args, found);
-    // Skip the reconnect check if this store has never requested a lease, as in a tool that only
+    // Skip ResentReleaseGuard if this store has never requested a lease, as in a tool that only
     // releases. Its first connection to a cluster node would look like a reconnect.
     return hasRequestedLease
         ? ResentReleaseGuard.send(transport, keys[0], name, command, Boolean::booleanValue)

@@ -140,7 +140,7 @@ public interface RedisTransport {
   boolean shardedChannels();
 
   /**
-   * Subscribes to a channel. All subscriptions share one connection.
+   * Subscribes to a channel. Subscriptions to the same server share one connection.
    *
    * @param onMessage receives each message, and an empty array whenever messages may have been
    *     missed; does not block or throw

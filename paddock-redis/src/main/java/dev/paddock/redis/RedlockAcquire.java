@@ -131,7 +131,7 @@ final class RedlockAcquire {
 
   private CompletionStage<Vote> requestVote(RedlockServer server) {
     CompletableFuture<Vote> vote = new CompletableFuture<>();
-    // A vote after the timeout would not count, so the server need not grant it.
+    // Have the server refuse a request that arrives after this round has timed out.
     long validForMillis =
         Math.min(
             request.validForMillis(),
@@ -348,7 +348,7 @@ final class RedlockAcquire {
           && commitDeadlineNanos - group.environment().nanoTime() > 0) {
         commit(greatest);
       } else if (ok + behind + lost >= group.majority()) {
-        // This attempt's votes have expired, which does not mean that another owner has the lock.
+        // Servers have lost this attempt's lease. The lock may be free, so have the engine retry.
         releaseVotes();
         result.complete(CONTESTED);
       } else {
@@ -448,7 +448,7 @@ final class RedlockAcquire {
             mayHold));
   }
 
-  /** Releases the lease on every server that may hold it. Returns false if there is none. */
+  /** Ends the attempt and starts releasing its lease. Returns whether any server may hold it. */
   private boolean releaseVotes() {
     endRounds();
     List<RedlockServer> mayHold = serversThatMayHoldLease();
@@ -461,7 +461,7 @@ final class RedlockAcquire {
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];
       StoreException failure = failures[server.index()];
-      // Any reply other than GRANTED means that the server does not hold this owner's lease.
+      // A server cannot hold this lease if it refused the request or certainly never ran it.
       boolean not =
           vote != null
               ? vote.status() != VoteStatus.GRANTED

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Bootstraps a Redlock group that has no voting majority from which to restore its servers. */
+/** Lets Redlock servers vote at their first start, or after a majority has lost its data. */
 final class RedlockBootstrapper {
   /*
    * MEMORY_LOST polls each reachable server until every lease that it may have forgotten has

@@ -14,8 +14,9 @@ import java.util.List;
 
 /**
  * The keys of Redlock on each of its servers: {@code pdk:{redlock}:l:<name>} for a lease, {@code
- * pdk:{redlock}:c} for the counters of 1024 buckets, {@code pdk:{redlock}:e} for the epoch. They
- * differ from the keys of single-primary locks, so one server can hold both kinds.
+ * pdk:{redlock}:c} for the 1024 token counters, {@code pdk:{redlock}:e} for the epoch record, which
+ * says whether the server may vote. They differ from the keys of single-primary locks, so one
+ * server can hold both kinds.
  */
 final class RedlockKeys {
   static final int BUCKETS = 1024;
@@ -26,7 +27,7 @@ final class RedlockKeys {
 
   private RedlockKeys() {}
 
-  /** Returns the keys of the lease, the counters and the epoch. */
+  /** Returns the keys of the lease, the token counters and the record that lets the server vote. */
   static byte[][] of(String name) {
     return new byte[][] {(LEASE + name).getBytes(UTF_8), COUNTERS.clone(), EPOCH.clone()};
   }

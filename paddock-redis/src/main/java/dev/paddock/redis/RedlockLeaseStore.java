@@ -55,8 +55,9 @@ import org.jspecify.annotations.Nullable;
  * lease is granted until you {@link #bootstrap bootstrap} the servers, which is necessary again if
  * a majority loses its data.
  *
- * <p>An operation ends as soon as a majority has answered. Each of its rounds waits at most one
- * command timeout, and it fails with a {@link StoreException} if too few servers answer.
+ * <p>An acquire, extension or release ends as soon as a majority agrees. Each of its rounds waits
+ * at most one command timeout, and it fails with a {@link StoreException} if too few servers
+ * answer.
  *
  * <p>This class is thread-safe. Only {@link #open}, {@link #openToInspect} and {@link #bootstrap}
  * block. The store owns its transports and closes them.
@@ -98,7 +99,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * @throws IllegalArgumentException if the number of servers or the longest lease is out of range,
    *     or a server name occurs twice
    * @throws StoreException if no majority answers in time, or if a server is listed under two
-   *     names, has an evicting {@code maxmemory-policy} or belongs to another group
+   *     names, is not standalone, has an evicting {@code maxmemory-policy} or belongs to another
+   *     group
    * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
    */
@@ -356,7 +358,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : RedlockRelease.start(group, cleanup, name, owner);
   }
 
-  /** Succeeds or fails by majority, like {@link #release}. */
+  /** Sets the lease's remaining TTL on all servers. A majority decides, as in {@link #release}. */
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     ScriptArguments.requireAtLeast(1, millis, "millis");

@@ -71,7 +71,7 @@ final class RedlockMonitor {
     serverMonitors.forEach(watch -> watch.serial.execute(() -> watch.schedule(0)));
   }
 
-  /** Triggers an early check of a server that has reported the loss of its data. */
+  /** Checks a server that lost its data, unless it was just checked or old leases must expire. */
   void checkSoon(RedlockServer server) {
     serverMonitors.get(server.index()).checkSoon();
   }
@@ -80,7 +80,7 @@ final class RedlockMonitor {
     serverMonitors.forEach(watch -> watch.serial.execute(watch::cancel));
   }
 
-  /** Monitors one server. Only serialized tasks change its fields. */
+  /** Monitors one server. Only tasks that run on {@code serial} change its fields. */
   private final class ServerMonitor {
     final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private final RedlockServer server;
@@ -132,7 +132,8 @@ final class RedlockMonitor {
       checking = true;
       waiting = false;
       lastCheckNanos = group.environment().nanoTime();
-      // Allow one timeout for each step: read the status, ask, collect and repair.
+      // Allow one timeout each to read the status, ask for the wait, collect counters and write
+      // them.
       group
           .withTimeout(
               4 * group.timeoutNanos(),
@@ -151,7 +152,9 @@ final class RedlockMonitor {
       return millis + (long) (millis / 4.0 * group.randomUnit());
     }
 
-    /** Readmits the server if necessary, and returns the milliseconds until the next check. */
+    /**
+     * Tries to readmit a server that lost its data. Returns the milliseconds until the next check.
+     */
     private CompletionStage<Long> onStatus(Status status) {
       if (status.votingStatus() != VotingStatus.AMNESIA || server.misconfiguration() != null) {
         return CompletableFuture.completedFuture(checkIntervalMillis);

@@ -32,7 +32,7 @@ final class RedlockNotifications implements HintSubscription {
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
   // How many notifications each server has sent, and how many releases were reported to the waiter.
-  // Only serialized tasks access these fields.
+  // Only tasks on `serial` access these fields.
   private final long[] countsByServer;
   private long forwardedReleases;
   private Environment.@Nullable Timer timer;

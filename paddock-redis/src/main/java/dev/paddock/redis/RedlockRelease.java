@@ -56,7 +56,7 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
     return release.result;
   }
 
-  /** Releases on one server, whether or not its votes count. */
+  /** Releases the lease on one server, even if that server is misconfigured or may not vote. */
   static CompletionStage<Boolean> send(RedlockServer server, String name, String owner) {
     byte[][] keys = RedlockKeys.of(name);
     return ResentReleaseGuard.send(

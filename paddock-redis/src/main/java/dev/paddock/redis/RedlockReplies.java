@@ -14,7 +14,7 @@ import java.util.List;
 final class RedlockReplies {
   private RedlockReplies() {}
 
-  /** Whether a server votes, has lost its data (AMNESIA) or belongs to another group (FOREIGN). */
+  /** Whether a server votes, is new or restarted (AMNESIA), or is in another group (FOREIGN). */
   enum VotingStatus {
     VOTING,
     AMNESIA,
@@ -50,7 +50,9 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  /** The result of a commit. OK and BEHIND carry the token of the lease on that server. */
+  /**
+   * A server's reply to the chosen fencing token. OK and BEHIND carry the token that it now has.
+   */
   record Commit(CommitStatus status, long token) {}
 
   static Commit commit(List<byte[]> reply) throws MalformedReply {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * failure or timeout. Replies that arrive after a timeout or after the round are reported as late.
  */
 final class RedlockRound<T> {
-  /** Receives the results of a round, in serialized tasks. */
+  /** Receives the results of a round, one at a time, on the round's {@link Serial}. */
   interface Listener<T> {
     /** Receives a server's result, which is either a reply or an error. */
     void onResult(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
@@ -58,7 +58,7 @@ final class RedlockRound<T> {
     this.pending = new boolean[serversMax];
   }
 
-  /** Sends the requests. Must run as a serialized task, so that no reply is handled meanwhile. */
+  /** Sends the requests. Must run on {@code serial}, so that no reply is handled meanwhile. */
   void start() {
     for (RedlockServer server : servers) {
       pending[server.index()] = true;

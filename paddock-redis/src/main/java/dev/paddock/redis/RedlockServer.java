@@ -107,7 +107,7 @@ final class RedlockServer {
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
   }
 
-  /** Calls a script whose reply counts toward a majority. Fails if the server is disqualified. */
+  /** Calls a script, or fails without sending it if the server has a {@link #misconfiguration}. */
   <T> CompletionStage<T> callIfEligible(
       ScriptText script,
       String operation,
@@ -121,7 +121,7 @@ final class RedlockServer {
         : CompletableFuture.failedFuture(new StoreException(why, null, false));
   }
 
-  /** Calls a script, whether or not the server's votes count. */
+  /** Calls a script, even on a misconfigured server. Fails until {@link #syncClock} succeeds. */
   <T> CompletionStage<T> call(
       ScriptText script,
       String operation,

@@ -72,10 +72,11 @@ final class RedlockSplit {
   }
 
   /**
-   * Gives back this attempt's votes. The stage never fails.
+   * Releases this attempt's lease, and then checks whether another owner holds the lock.
    *
    * @param roundTripNanos how long the slowest vote took
-   * @return true if another owner holds the lock, or false when it is time to try again
+   * @return true if one appears to, and otherwise false after the retry delay; the stage never
+   *     fails
    */
   CompletionStage<Boolean> settle(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);

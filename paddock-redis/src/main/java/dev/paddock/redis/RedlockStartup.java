@@ -50,7 +50,10 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
     this.waitForAll = waitForAll;
   }
 
-  /** Returns the servers that answered. Without a majority, it fails and closes the group. */
+  /**
+   * Returns the servers that answered. Fails and closes the group if they are not a majority, or if
+   * one is misconfigured.
+   */
   CompletionStage<List<RedlockServer>> start() {
     RedlockRound<Status> round =
         new RedlockRound<>(

@@ -30,8 +30,9 @@ final class Replies {
   private static final int MICROS_DIGITS = 6;
 
   /**
-   * Matches a field of GET_OR_ACQUIRE: U if the stored value is unreadable, then optionally the
-   * lease holder's note and its age, the tally of load outcomes, and the reason for the load.
+   * Matches a field of the GET_OR_ACQUIRE reply: U if the stored value is unreadable, then
+   * optionally {@link AcquireReply#note} and its age, {@link AcquireReply#tally}, and the reason
+   * for the load.
    */
   private static final Pattern ACQUIRE_DETAILS =
       Pattern.compile("[U-](?:([0-9]{16})([0-9]{16}))?(?:T([0-9]{16}))?([DXC]?)");
@@ -63,7 +64,7 @@ final class Replies {
     }
   }
 
-  /** Decodes a reply and reports its server time to the clock. */
+  /** Decodes a reply, and passes the server's time in it to {@code clock}. */
   static <T> T decode(@Nullable List<byte[]> reply, ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {
     if (reply == null || reply.size() != 1 || reply.get(0) == null) {

@@ -44,7 +44,10 @@ final class ScriptArguments {
     return grant;
   }
 
-  /** Encodes the holder's note for waiters and, unless the epoch is 0, the lease to take over. */
+  /**
+   * Encodes a {@link dev.paddock.spi.AcquireRequest#note} and, unless the epoch is 0, the lease to
+   * take over.
+   */
   static byte[] note(long note, long epoch, long seq) {
     byte[] text = new byte[epoch == 0 ? 17 : 43];
     text[0] = 'N';
@@ -56,7 +59,7 @@ final class ScriptArguments {
     return text;
   }
 
-  /** Encodes the kind and TTL of the receipt that replaces the lease record after a fill. */
+  /** Encodes the kind and TTL of the {@link FillRequest.Receipt} that a fill leaves behind. */
   static byte[] receipt(FillRequest request) {
     char kind =
         switch (request.receipt()) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Runs scripts with EVALSHA, falls back to EVAL, and records the server time of each reply. */
+/** Runs scripts with EVALSHA, falls back to EVAL, and records any server time in their replies. */
 final class ScriptCaller {
   private final RedisTransport transport;
   private final Environment environment;
@@ -37,7 +37,7 @@ final class ScriptCaller {
     return reply.subList(0, 1);
   }
 
-  /** Decodes a reply and reports its server time to the clock. */
+  /** Decodes a script's reply, and passes the server's time to {@code clock} if it is included. */
   @FunctionalInterface
   interface Decoder<T> {
     T decode(@Nullable List<byte[]> reply, Replies.ServerTimeListener clock)

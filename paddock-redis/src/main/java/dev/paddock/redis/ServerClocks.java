@@ -28,7 +28,7 @@ final class ServerClocks {
    * estimate is its midpoint. A new sample replaces it if the new one is narrower, the kept one is
    * old, or the two do not overlap, which means that a clock was adjusted.
    *
-   * Script replies carry the time. TIME is sent only to servers that are in use but have not
+   * Most script replies carry the time. TIME is sent only to servers that are in use but have not
    * reported it lately. One timer serves all servers. It stops after an idle period, and the next
    * use restarts it.
    *
@@ -67,7 +67,7 @@ final class ServerClocks {
     return Math.floorDiv((sample == null ? latestSample : sample).microsAt(now), 1000);
   }
 
-  /** Returns the lower end of the estimate for the server that has the key. */
+  /** Returns a lower bound for the current time of the key's server, in epoch milliseconds. */
   long earliestMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();

@@ -85,7 +85,6 @@ final class ServerGenerations {
     return !(transport.nodeOf(key) instanceof RedisTransport);
   }
 
-  /** Returns one slot of each primary. */
   private List<Integer> oneSlotPerPrimary() {
     Set<Object> nodes = new HashSet<>();
     List<Integer> slots = new ArrayList<>();

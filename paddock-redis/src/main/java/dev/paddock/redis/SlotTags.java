@@ -52,7 +52,7 @@ final class SlotTags {
     return at + bytes.length;
   }
 
-  /** Returns the tag of a slot, not a copy. */
+  /** Returns the hash tag that maps to a slot. The array is shared, so do not modify it. */
   static byte[] tag(int slot) {
     return TAGS[slot];
   }

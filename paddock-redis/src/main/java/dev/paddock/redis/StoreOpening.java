@@ -31,7 +31,9 @@ final class StoreOpening {
 
   private StoreOpening() {}
 
-  /** Waits up to the connect timeout. A store that opens later is closed. */
+  /**
+   * Waits up to the connect timeout for the store to open, and closes the transport on giving up.
+   */
   static <S> S open(
       RedisTransport transport,
       StoreOptions options,

@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 
 /*
  * - EntryFormat is the stored header, and SlotTags places a lease in its value's slot. ValueForm
- *   and AdoptedForm are the two forms of values.
+ *   maps native and adopted values to Redis.
  * - RedisMarkerStore keeps tag markers, and ServerClocks estimates the servers' clocks.
  * - Locks on one primary: LeaseQueue is the queue of processes, and ResentReleaseGuard handles releases
  *   after a reconnect.

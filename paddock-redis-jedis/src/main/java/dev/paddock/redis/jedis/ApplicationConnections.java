@@ -81,7 +81,10 @@ final class ApplicationConnections extends Connections {
     }
   }
 
-  /** Counts a pending read as progress until one times out, as these sockets can't be observed. */
+  /**
+   * Returns 0 while a read is pending, unless the previous read broke its connection. Paddock
+   * cannot see bytes arrive on the application's sockets.
+   */
   @Override
   long silentNanos() {
     return responsive && activeReads.get() > 0 ? 0 : super.silentNanos();

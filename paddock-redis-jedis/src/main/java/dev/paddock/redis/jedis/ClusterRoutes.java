@@ -146,7 +146,7 @@ final class ClusterRoutes implements Routes {
         });
   }
 
-  /** Parses a node's address. An empty host means the host that was queried. */
+  /** Parses an address, or returns null if it is unknown. An empty host means the queried one. */
   private static @Nullable HostAndPort address(HostAndPort asked, List<?> node) {
     String host = node.get(0) instanceof byte[] name ? new String(name, UTF_8) : "";
     if (host.equals("?") || !(node.get(1) instanceof Long port)) {
@@ -185,7 +185,7 @@ final class ClusterRoutes implements Routes {
     return node(new HostAndPort(host.isEmpty() ? from.address().getHost() : host, port));
   }
 
-  /** Connects to a node for subscriptions. A failure may be the only sign of a failover. */
+  /** Connects for pub/sub. A failure refreshes the slot map, since it may mean a failover. */
   Connection connect(Node node) {
     try {
       return connect(node.address());

@@ -16,7 +16,7 @@ import redis.clients.jedis.util.Pool;
 
 /** The pooled connections to one server: Paddock's own, or an application's. Thread-safe. */
 abstract class Connections {
-  /** Counts the commands in this server's pipelines. */
+  /** The number of commands that are queued for this server or await its reply in a pipeline. */
   final AtomicInteger pending = new AtomicInteger();
 
   final SilenceTracker progress;
@@ -29,7 +29,7 @@ abstract class Connections {
 
   abstract HostAndPort address();
 
-  /** Returns the server's name for messages. */
+  /** Returns how logs and error messages refer to the server. */
   abstract String name();
 
   abstract Pool<Connection> pool();
@@ -49,7 +49,7 @@ abstract class Connections {
         pool().returnResource(connection);
       }
     } catch (JedisException e) {
-      // The pool tried to replace the connection. The next borrower reports why that fails.
+      // The pool failed to open a replacement. The next borrower retries and reports the error.
       System.getLogger(Connections.class.getPackageName())
           .log(System.Logger.Level.DEBUG, "a connection was not replaced");
     }

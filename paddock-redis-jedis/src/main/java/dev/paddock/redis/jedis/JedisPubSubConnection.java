@@ -84,7 +84,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         read();
       }
     } finally {
-      // Abort even if close() is about to, so that no subscribed connection returns to a pool.
+      // Always break the connection here, so that a pool never reuses one that is still subscribed.
       closed.set(true);
       NonReconnectingConnection.abort(connection);
     }
@@ -127,7 +127,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   @Override
   public void send(boolean subscribe, byte[] channel) {
     unsent.add(new Request(subscribe, channel));
-    // One task at most, so that a burst of subscriptions cannot occupy all workers.
+    // Queue one write task at most, so that a burst of subscriptions cannot occupy all workers.
     if (flushQueued.compareAndSet(false, true)) {
       context.workers().run(() -> write(this::sendQueued));
     }
@@ -165,7 +165,7 @@ final class JedisPubSubConnection implements PubSubConnection {
     try {
       if (!closed.get()) {
         commands.run();
-        connection.getMany(0); // Flushes.
+        connection.getMany(0); // Reading zero replies flushes the output.
       }
     } catch (JedisException e) {
       events.failed(e);

@@ -26,13 +26,13 @@ import redis.clients.jedis.RedisClient;
  * opens it. Factories are reusable and thread-safe, and their {@code toString} shows no
  * credentials.
  *
- * <p>{@link dev.paddock.Cache#get} reads from a pooled connection on the calling thread, and
- * notices an interrupt only after the reply or the command timeout. Asynchronous calls, loads and
- * renewals use the store's worker threads. One more connection is opened for pub/sub when it is
- * needed.
+ * <p>{@link dev.paddock.Cache#get} reads on the calling thread if a pooled connection is idle, and
+ * then notices an interrupt only after the reply or the command timeout. Asynchronous calls, loads
+ * and renewals use the store's worker threads. Pub/sub uses separate connections, which are opened
+ * on demand.
  *
- * <p>For one command timeout after a connection is lost, commands try to reconnect. After that they
- * fail immediately, except for an occasional one that tries to connect.
+ * <p>For one command timeout after the first failed connect, commands keep trying to reconnect.
+ * After that they fail immediately, except for an occasional one that tries to connect.
  */
 public final class JedisRedis {
   private JedisRedis() {}

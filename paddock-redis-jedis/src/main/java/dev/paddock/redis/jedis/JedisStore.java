@@ -74,9 +74,8 @@ public final class JedisStore implements StoreFactory {
   }
 
   /**
-   * Limits the connections to each server, not counting the one for pub/sub. Each concurrent
-   * blocking read uses one, and commands wait if none is free. An application's client keeps its
-   * own limit.
+   * Limits the connections to each server, not counting those for pub/sub. Each concurrent blocking
+   * read uses one, and commands wait if none is free. An application's client keeps its own limit.
    *
    * @param limit at least 1; {@value #CONNECTIONS_MAX_DEFAULT} by default
    * @return a copy
@@ -133,7 +132,7 @@ public final class JedisStore implements StoreFactory {
         StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
-  /** Connects and checks the version. */
+  /** Connects, and checks that the server is suitable for Paddock. Blocks. */
   JedisTransport transport(Environment environment, StoreOptions options) {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);

@@ -39,7 +39,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   private final Consumer<Token> onRenewal = this::reauthenticate;
   private final AtomicBoolean closing = new AtomicBoolean();
 
-  /** Takes over the workers and routes, which are closed with the transport. */
+  /** Creates a transport that owns the workers and routes, and closes them when it is closed. */
   JedisTransport(StoreContext context, Routes routes, @Nullable AuthXManager tokens) {
     this.workers = context.workers();
     this.routes = routes;
@@ -56,7 +56,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       workers.run(
           () -> {
             node.connections().reauthenticate(requireNonNull(tokens).get());
-            // A subscribed RESP2 connection cannot send AUTH.
+            // Replace the pub/sub connections, which cannot send AUTH under RESP2.
             routes.resubscribe(node);
           });
     }
@@ -182,7 +182,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     return routes.subscribeToAll(channel, onMessage);
   }
 
-  /** Returns the number of commands that await a reply. */
+  /** Returns the number of pipelined commands that are queued, in flight or awaiting a retry. */
   int pendingCount() {
     return routes.nodes().stream().mapToInt(Node::pending).sum() + router.backingOffCount();
   }

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
-/** Rejects a Jedis older than 6.0, which is what Spring Boot provides before 3.5. */
+/** Rejects Jedis versions below 6.0, such as those that Spring Boot provides before 3.5. */
 final class JedisVersion {
   private static final String ADDED_IN_6_0 = "redis.clients.jedis.SslOptions";
 

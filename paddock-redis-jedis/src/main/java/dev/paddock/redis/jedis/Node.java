@@ -101,7 +101,10 @@ final class Node {
     return pipelines.get(Math.floorMod(Arrays.hashCode(key), PIPELINES));
   }
 
-  /** Takes an idle connection. If there is none, returns null and adds one in the background. */
+  /**
+   * Borrows an idle connection, or returns null if there is none or the node is down. If all
+   * connections are busy and the pool has room, opens another in the background.
+   */
   @Nullable Connection tryBorrowIdle() {
     if (failingSince.get() != UP) {
       return null;
@@ -117,7 +120,7 @@ final class Node {
     try {
       return connections.borrow(Duration.ZERO);
     } catch (Exception e) {
-      // Another thread took the idle connection. A pipeline reports any lasting failure.
+      // Usually, another thread took the idle connection. The caller falls back to a pipeline.
       return null;
     }
   }
@@ -177,14 +180,14 @@ final class Node {
     }
   }
 
-  /** Whether commands that got no connection should stay queued. */
+  /** Returns whether the server has been unreachable or silent for less than a command timeout. */
   boolean shouldKeepWaiting() {
     long since = failingSince.get();
     return (since == UP ? connections.silentNanos() : environment.nanoTime() - since)
         < timeout.toNanos();
   }
 
-  /** Replaces the connections if an error reply calls for it, once all replies have been read. */
+  /** Replaces the connections if that may fix the error. Call it after reading all replies. */
   void onErrorReply(Connection connection, JedisDataException error) {
     if (ConnectionPolicy.requiresReconnect(String.valueOf(error.getMessage()))
         && policy.tryReconnect()) {
@@ -195,13 +198,11 @@ final class Node {
     }
   }
 
-  /**
-   * Handles a broken or timed-out connection. The others are probably dead too, and are retired.
-   */
+  /** Retires a failed connection and the rest of its pool, and returns the exception to report. */
   StoreException onConnectionLost(Connection connection, Throwable cause) {
     connection.setBroken();
     if (!NonReconnectingConnection.isRetired(connection)) {
-      // A silent server keeps its identity because the circuit breaker counts timeouts by it.
+      // Keep the identity after a timeout, since the circuit breaker counts timeouts per identity.
       if (isTimeout(cause)) {
         mustResubscribe = true;
       } else {
@@ -235,7 +236,7 @@ final class Node {
     return new StoreException("not sent to Redis at " + name() + ": " + why, cause, false);
   }
 
-  /** Fails queued commands and closes its own connections, including those in use. */
+  /** Fails queued commands, and closes even busy connections unless the application owns them. */
   void close() {
     pipelines.forEach(Pipeline::close);
     connections.close();

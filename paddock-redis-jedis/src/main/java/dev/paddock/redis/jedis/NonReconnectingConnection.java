@@ -56,7 +56,7 @@ final class NonReconnectingConnection extends Connection {
         own.setBroken();
         requireNonNull(own.socket.opened).close();
       } else {
-        // Jedis 6.0 lacks this method, but also the RedisClient that such connections come from.
+        // Jedis 6.0 lacks forceDisconnect, but only a later version's RedisClient gets here.
         connection.forceDisconnect();
       }
     } catch (IOException e) {

@@ -13,7 +13,10 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 
-/** Reports incoming bytes, so that a long reply counts as progress. Delegates what Jedis uses. */
+/**
+ * A socket wrapper that reports incoming bytes to a {@link SilenceTracker}, and extends the read
+ * timeout while large replies are expected. It delegates only the methods that Jedis uses.
+ */
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // The delegate does its own locking.
 final class ObservedSocket extends Socket {
   private final Socket socket;
@@ -37,7 +40,7 @@ final class ObservedSocket extends Socket {
             }
             return count;
           } catch (SocketTimeoutException e) {
-            // The reply may have arrived while this JVM was paused.
+            // Check available(), because the reply may have arrived during a JVM pause.
             if (timeouts > progress.extraTimeouts() && in.available() == 0) {
               throw e;
             }

@@ -19,9 +19,7 @@ import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.RedisCredentials;
 import redis.clients.jedis.util.Pool;
 
-/**
- * A pool of Paddock's own. It tracks borrowed connections too, so that closing ends their reads.
- */
+/** A pool that Paddock owns. Closing it also aborts borrowed connections, unblocking readers. */
 final class OwnConnections extends Connections {
   private final HostAndPort address;
   private final JedisClientConfig config;
@@ -30,7 +28,7 @@ final class OwnConnections extends Connections {
   private final Set<NonReconnectingConnection> openConnections = ConcurrentHashMap.newKeySet();
   private final AtomicInteger credentialRenewals = new AtomicInteger();
 
-  /** Connects lazily. The check throws if a new connection leads to an unsuitable server. */
+  /** Creates an empty pool. {@code check} runs on each new connection, and throws to reject it. */
   OwnConnections(
       StoreContext context,
       HostAndPort address,

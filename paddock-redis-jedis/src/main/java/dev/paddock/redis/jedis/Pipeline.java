@@ -34,7 +34,7 @@ final class Pipeline {
   /** A batch up to this size fits into the socket's buffer, so writing it cannot block. */
   private static final int BUFFERED_BYTES = 8 * 1024;
 
-  /** Resends cover pooled connections that died while idle. Every command may safely run twice. */
+  /** How often a command is resent after its connection breaks. All commands are safe to repeat. */
   private static final int MAX_RESENDS = 2;
 
   private static final long RECONNECT_NANOS = 25_000_000;
@@ -147,7 +147,7 @@ final class Pipeline {
         bytes += arg.length;
       }
     }
-    // Sockets have no write timeout.
+    // Sockets have no write timeout, so a timer aborts a large write that blocks for too long.
     Environment.Timer watchdog =
         bytes <= BUFFERED_BYTES
             ? () -> {}
@@ -161,7 +161,7 @@ final class Pipeline {
         }
         connection.sendCommand(request.command, request.args);
       }
-      connection.getMany(0); // Flushes.
+      connection.getMany(0); // Reading zero replies flushes the output.
     } finally {
       watchdog.cancel();
     }

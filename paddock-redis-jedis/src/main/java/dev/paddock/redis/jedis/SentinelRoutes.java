@@ -38,10 +38,10 @@ final class SentinelRoutes implements Routes {
    * threads that hang on them.
    */
 
-  /** Sentinels learn of a failover within a second or two. */
+  /** How long the Sentinels may take to learn of a failover. */
   private static final long SENTINEL_LAG_NANOS = 2_000_000_000L;
 
-  /** The Sentinels and the primary share the connect timeout. */
+  /** The steps that share the connect timeout: asking the Sentinels, and checking the primary. */
   private static final int CONNECT_STEPS = 2;
 
   private static final long NEVER = Long.MIN_VALUE;
@@ -52,7 +52,7 @@ final class SentinelRoutes implements Routes {
   private final Subscriptions subscriptions;
   private final SentinelWatch watch;
 
-  /** One thread per Sentinel and one for failovers, so that neither waits behind commands. */
+  /** Threads for Sentinel polls and failovers, which must not queue behind cache commands. */
   private final Workers watchers;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -137,7 +137,7 @@ final class SentinelRoutes implements Routes {
     try {
       reply = connection.executeCommand(new CommandArguments(Command.ROLE));
     } catch (JedisDataException e) {
-      // If the ACL forbids ROLE, trust the Sentinels.
+      // If the server rejects ROLE, as its ACL may, trust the Sentinels.
       return;
     }
     if (reply instanceof List<?> words

@@ -23,7 +23,7 @@ final class Workers {
   private final ThreadPoolExecutor threads;
   private final Set<Thread> dedicatedThreads = ConcurrentHashMap.newKeySet();
 
-  /** Marks the pool's threads, which must not wait for the pool to terminate. */
+  /** A pooled or dedicated thread. The type lets callers avoid waiting for their own thread. */
   private static final class Worker extends Thread {
     Worker(Runnable task, String name) {
       super(task, name);
@@ -77,7 +77,7 @@ final class Workers {
     }
   }
 
-  /** Runs a long task on a new thread, which closing waits for but does not interrupt. */
+  /** Runs a long task on a dedicated thread, which {@link #close} does not interrupt. */
   void runOnNewThread(String name, Runnable task) {
     Thread thread =
         new Worker(
@@ -93,7 +93,7 @@ final class Workers {
     thread.start();
   }
 
-  /** Whether tasks are waiting for a thread. */
+  /** Returns whether tasks are waiting for a thread. */
   boolean hasBacklog() {
     return !threads.getQueue().isEmpty();
   }

@@ -2,16 +2,16 @@
  * The Jedis transport: {@link dev.paddock.redis.jedis.JedisRedis} creates stores from a URI, from
  * an application's settings or from its own client; {@link
  * dev.paddock.redis.jedis.JedisStoreProvider} does so for {@link
- * dev.paddock.Paddock#connect(String)}. Everything else is internal.
+ * dev.paddock.Paddock#connect(String)}.
  *
  * <p>The main classes are {@code JedisTransport} (the commands), {@code Pipeline} (queueing and
  * batching), {@code Workers} (threads for blocking calls), {@code Routes} (which server has a key),
  * {@code Node} (the connections to one server), {@code JedisPubSubConnection} (the connection for
  * subscriptions).
  *
- * <p>A blocking hit reads on its caller's thread, because a blocking socket wakes one thread where
- * an event loop wakes two. Connecting, retries and reads by interrupted threads go to the workers,
- * since an interrupt would close a virtual thread's socket.
+ * <p>A blocking cache read runs on its caller's thread, because a blocking socket wakes one thread
+ * where an event loop wakes two. Connecting, retries and reads by interrupted threads go to the
+ * workers, since an interrupt would close a virtual thread's socket.
  */
 @NullMarked
 package dev.paddock.redis.jedis;

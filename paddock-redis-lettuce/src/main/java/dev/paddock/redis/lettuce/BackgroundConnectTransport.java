@@ -47,13 +47,12 @@ final class BackgroundConnectTransport implements RedisTransport {
     this.onClosed = onClosed;
   }
 
-  /** Starts connecting in the background. */
   void begin() {
     opening.openQuietly();
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
-    // Read first, so that an attempt that succeeds between the two reads is not taken as failed.
+    // Read hasTried() before opened(), or a connect that succeeds in between would look failed.
     boolean tried = opening.hasTried();
     RedisTransport connected = opening.opened();
     if (connected != null) {

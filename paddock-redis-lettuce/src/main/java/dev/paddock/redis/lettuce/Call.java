@@ -59,7 +59,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     /** Called when any part of a reply arrives. */
     default void onProgress() {}
 
-    /** Called when a complete reply has arrived. */
+    /** Called when a complete reply has arrived, unless it is an error. */
     default void received(@Nullable Object reply) {}
 
     /** Creates the exception for a command that got no reply. */

@@ -42,11 +42,11 @@ final class ChannelTracker {
     this.environment = environment;
   }
 
-  /** Notes a new connection before it has a channel, or makes it fail if the client is closing. */
+  /** Registers a connection attempt that has no channel yet. Throws if the client is closing. */
   void starting(Bootstrap bootstrap) {
     CompletableFuture<Void> started = new CompletableFuture<>();
     starting.put(bootstrap, started);
-    // A connection may fail before it has a channel.
+    // The timeout removes an attempt that fails before it gets a channel.
     withTimeout(started).thenRun(() -> starting.remove(bootstrap));
     if (closing) {
       started.complete(null);
@@ -87,7 +87,7 @@ final class ChannelTracker {
             .thenCompose(done -> drain(eventLoops))
             .thenRun(() -> close(channel -> true))
             .thenCompose(done -> drain(eventLoops))
-            // Closing a channel queues its handlers' work as another task.
+            // Drain again, because closing a channel queues its handlers' work as another task.
             .thenCompose(done -> drain(eventLoops)));
   }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 record ClientTemplate(@Nullable ClientResources shared, ClientOptions options) {
   static final ClientTemplate PLAIN = new ClientTemplate(null, ClientOptions.create());
 
-  /** One thread for the command connection and one for pub/sub. */
+  /** The size of each of Lettuce's thread pools, enough for a command and a pub/sub connection. */
   private static final int THREADS = 2;
 
   /** Returns a builder of resources that can be shut down without affecting the application. */

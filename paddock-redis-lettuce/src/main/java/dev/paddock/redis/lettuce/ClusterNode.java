@@ -106,7 +106,7 @@ final class ClusterNode {
     return link;
   }
 
-  /** Sends a command; the first one connects. */
+  /** Sends a command, and starts connecting if this is the node's first one. */
   <T> CompletionStage<T> send(int slot, Call<T> call) {
     if (!started) {
       startLock.lock();

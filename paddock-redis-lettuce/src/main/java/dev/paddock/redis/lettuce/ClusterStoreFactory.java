@@ -28,7 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Connects to a cluster, checks its version and opens a store on it. */
+/** Connects to a cluster, checks that it is suitable and opens a store on it. */
 final class ClusterStoreFactory implements StoreFactory {
 
   /**
@@ -94,7 +94,7 @@ final class ClusterStoreFactory implements StoreFactory {
         StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
-  /** Connects and checks the version. */
+  /** Connects, and checks that the cluster is suitable for Paddock. Blocks. */
   ClusterTransport transport(Environment environment, StoreOptions options) {
     // Check first, because starting a client clears the interrupt flag.
     if (Thread.currentThread().isInterrupted()) {

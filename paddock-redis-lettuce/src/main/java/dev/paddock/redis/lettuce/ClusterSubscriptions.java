@@ -72,7 +72,7 @@ final class ClusterSubscriptions {
     this.broadcast = subscriptions("Redis Cluster", this::connectToAny);
   }
 
-  /** Sets whether the servers have sharded pub/sub. Called before the first subscription. */
+  /** Sets whether the servers have sharded pub/sub. Call it before the first subscription. */
   void sharded(boolean known) {
     sharded = known;
   }
@@ -105,12 +105,12 @@ final class ClusterSubscriptions {
     slotSubscriptions.topologyChanged();
   }
 
-  /** Returns the number of open subscriptions. */
+  /** Returns the number of sharded subscriptions plus the number of unsharded channels in use. */
   int size() {
     return slotSubscriptions.size() + broadcast.size();
   }
 
-  /** Returns the number of nodes on which this store has subscribed. */
+  /** Returns the number of current nodes on which this store has used sharded pub/sub. */
   int shards() {
     return shards.size();
   }
@@ -147,8 +147,9 @@ final class ClusterSubscriptions {
   }
 
   /**
-   * Connects through a standalone client with the cluster client's threads and options. The cluster
-   * client caches its connections to single nodes, so one of those could not be replaced.
+   * Opens a pub/sub connection to one primary, through a standalone client with the same threads
+   * and options. The cluster client caches its node connections, so it would not replace a lost
+   * one.
    */
   private void connect(ClusterNode master, PubSubConnection.Events events) {
     RedisClusterNode node = client.getPartitions().getPartition(master.host(), master.port());

@@ -65,9 +65,9 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final ClusterSubscriptions subscriptions;
 
   /**
-   * Takes over a connection.
+   * Creates a transport that owns the given connection.
    *
-   * @param client the client that made it
+   * @param client the client that opened the connection
    * @param ownedClient the same client, if it is to be shut down with the transport
    * @param address names the cluster in messages
    */
@@ -153,7 +153,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
             new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
   }
 
-  /** Sends a command to any primary that answers, with a probe key in that primary's slots. */
+  /**
+   * Sends a command to any primary that answers. An argument that is one of {@link
+   * AnyShardReader#ROUTING_KEYS} is replaced with the routing key for that primary.
+   */
   CompletionStage<List<byte[]>> command(String... words) {
     return anyShard.send(
         key -> {
@@ -222,7 +225,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return subscriptions.sharded();
   }
 
-  /** Checks every node with commands for the slot, since a redirect or failover spreads them. */
+  /**
+   * Returns the longest silence among the nodes with pending commands for the key's slot, of which
+   * a redirect or failover can leave several. Without any, returns that of the slot's primary.
+   */
   @Override
   public long silentNanos(byte[] key) {
     int slot = slotOf(key);
@@ -235,8 +241,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   /**
-   * Connects and sends SELECT, because Lettuce's cluster client ignores a URI's database. It does
-   * repeat the SELECT after a reconnect.
+   * Connects to a node, and sends SELECT unless the database is 0. Lettuce's cluster client ignores
+   * a URI's database, but does repeat an explicit SELECT after a reconnect.
    */
   private CompletionStage<StatefulRedisConnection<byte[], byte[]>> connect(String host, int port) {
     var connecting = connection.getConnectionAsync(topology.knownHost(host, port), port);
@@ -290,7 +296,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return router.backingOffCount();
   }
 
-  /** Returns the node with this address, or null if it was never used. */
+  /** Returns the node with this address, or null if it was never used or has left the cluster. */
   @Nullable ClusterNode node(String name) {
     return nodes.get(name);
   }
@@ -320,7 +326,9 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return node;
   }
 
-  /** Forgets the nodes that have left, and moves subscriptions to where their slots are now. */
+  /**
+   * Closes the nodes that have left, and moves queued commands and subscriptions to new primaries.
+   */
   private void onTopologyRefreshed() {
     Set<String> members = topology.names();
     nodes.forEach(
@@ -333,10 +341,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     nodes.forEach(
         (name, node) -> {
           if (!masters.contains(name)) {
-            // Fail its queued commands, so that the router sends them to the new primary.
+            // Fail commands that await this node's reconnect, so that the router reroutes them.
             node.link().markUnreachable("the node is no longer a primary");
           } else if (node.link().isReconnecting()) {
-            // Queued commands trigger no refresh themselves, and a failover may follow soon.
+            // Keep refreshing while a primary is disconnected, because a failover may follow.
             topology.refresh();
           }
         });

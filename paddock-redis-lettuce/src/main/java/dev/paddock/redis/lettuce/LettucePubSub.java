@@ -19,8 +19,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * A pub/sub connection of Lettuce. It is closed when it is lost, because Lettuce would reconnect
- * without a growing backoff, and resubscribe to all channels in one command that a cluster refuses.
+ * A Lettuce pub/sub connection that is closed for good after a disconnect. Lettuce would reconnect
+ * without a growing backoff, and resubscribe to all channels in one command, which a cluster
+ * rejects.
  */
 final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
     implements PubSubConnection, RedisConnectionStateListener {

@@ -40,9 +40,9 @@ import java.util.List;
  * threads and options without those drawbacks.
  *
  * <p><b>Sentinel.</b> A URI may name Sentinels instead of a server. Paddock keeps a connection to
- * each of them, moves to a new primary within a second of their naming it, and sends no command to
- * a server that turns out to be a replica. A failover loses the writes that were not yet
- * replicated, including invalidations.
+ * each of them, moves to a new primary within a second of their naming it, and holds commands back
+ * for two seconds if the server turns out to be a replica. A failover loses the writes that were
+ * not yet replicated, including invalidations.
  *
  * <p><b>Reads from replicas.</b> A {@link ReadFrom} other than {@link ReadFrom#UPSTREAM} applies to
  * reads of values; all other commands go to the primary. A read that starts after {@code

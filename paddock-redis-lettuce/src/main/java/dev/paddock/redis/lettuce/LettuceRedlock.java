@@ -100,7 +100,9 @@ public final class LettuceRedlock implements LeaseStoreFactory {
             nodes(environment, options), longestLease, environment, options);
   }
 
-  /** Starts connecting to all servers. Their shared client is shut down with the last of them. */
+  /**
+   * Starts connecting to all servers. Closing the last transport shuts their shared client down.
+   */
   private List<RedlockNode> nodes(Environment environment, StoreOptions options) {
     OwnedClient owned =
         new OwnedClient(ClientTemplate.PLAIN, environment, options.connectTimeout(), options);

@@ -36,7 +36,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
       new AtomicReference<>();
   private volatile boolean closed;
 
-  /** Creates the connection lazily. The URI's timeout also limits the wait for a reply. */
+  /** Creates an instance without connecting. The URI's timeout also limits the wait for a reply. */
   LettuceSentinel(
       Environment environment,
       RedisURI uri,
@@ -74,7 +74,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
         new RedisConnectionStateListener() {
           @Override
           public void onRedisDisconnected(RedisChannelHandler<?, ?> lost) {
-            // Lettuce would reconnect at its own pace.
+            // Close it to stop Lettuce's auto-reconnect. The next poll opens a new connection.
             if (connection.compareAndSet(opened, null)) {
               var unused = Connections.close(opened);
             }

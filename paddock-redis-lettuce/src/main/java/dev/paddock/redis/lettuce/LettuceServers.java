@@ -32,8 +32,8 @@ import java.util.function.Supplier;
  * Connects to the individual servers behind a URI, for diagnostic tools. URIs and error messages
  * are the same as in {@link LettuceRedis}.
  *
- * <p>The connections are plain Lettuce connections that do not reconnect. Connecting blocks for at
- * most the timeout, and {@link #close} closes all connections. Thread-safe.
+ * <p>The connections are plain Lettuce connections that do not reconnect. Each connection attempt
+ * blocks for at most the timeout, and {@link #close} closes all connections. Thread-safe.
  *
  * @since 0.1.0
  */

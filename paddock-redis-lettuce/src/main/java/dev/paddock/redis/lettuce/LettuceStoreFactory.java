@@ -33,7 +33,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Connects to a server, checks its version and opens a store on it. */
+/** Opens a store on the server, Sentinel-managed primary or cluster that one URI leads to. */
 final class LettuceStoreFactory implements StoreFactory {
 
   private static final int REPLICA_TIMEOUT_DIVISOR = 4;
@@ -97,7 +97,7 @@ final class LettuceStoreFactory implements StoreFactory {
         StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
-  /** Connects and checks the version. */
+  /** Connects, and checks that the server is suitable for Paddock. Blocks. */
   LettuceTransport transport(Environment environment, StoreOptions options) {
     // Check first, because starting a client clears the interrupt flag.
     if (Thread.currentThread().isInterrupted()) {
@@ -105,7 +105,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
     PubSubClasses.preload(environment, false);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
-    // All Sentinels are asked concurrently, and then the primary.
+    // With Sentinels, half of the timeout is for asking them and half for reaching the primary.
     Duration step = options.connectTimeout().dividedBy(RedisUris.hasSentinels(uri) ? 2 : 1);
     RedisURI target = RedisUris.copy(uri, step);
     Secrets secrets = RedisUris.secrets(target);

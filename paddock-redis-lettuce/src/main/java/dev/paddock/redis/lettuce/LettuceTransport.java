@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The transport for one server, with one connection for commands and one for pub/sub. */
+/** The transport for a standalone or Sentinel-managed primary, optionally with replica reads. */
 final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks {
 
   private static final long CLOSE_SECONDS = 5;
@@ -53,9 +53,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   private volatile @Nullable ReplicaReads replicas;
 
   /**
-   * Takes over a connection.
+   * Creates a transport that owns the primary's connection.
    *
-   * @param client makes the connection for subscriptions
+   * @param client opens the connection for subscriptions
    * @param ownedClient the same client, if it is to be shut down with the transport
    */
   LettuceTransport(
@@ -100,7 +100,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     primary.serve(link, subscriptions::reconnect);
   }
 
-  /** Routes further reads through a connection with a ReadFrom setting, and takes it over. */
+  /** Routes later reads through a connection with a ReadFrom setting, which this transport owns. */
   void readFrom(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
     replicas = new ReplicaReads(environment, source, link, timeoutNanos);
   }
@@ -206,7 +206,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
   }
 
-  /** Replaces the connections. With an application's client, only sends QUIT on the main one. */
+  /**
+   * Reconnects all connections, or only the command connection if the application owns the client.
+   */
   private void reconnect() {
     if (ownedClient != null) {
       ownedClient.reconnect();

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
-/** Rejects a Lettuce older than 6.6, which is what Spring Boot provides before 3.5. */
+/** Rejects Lettuce versions below 6.6, such as those that Spring Boot provides before 3.5. */
 final class LettuceVersion {
   private static final String ADDED_IN_6_6 = "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 

@@ -46,7 +46,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    *
    * Calls into Lettuce and completions run outside the lock, because they call back.
    */
-  /** The maximum number of commands in flight. */
+  /** The maximum number of unanswered commands handed to Lettuce. Further ones queue here. */
   static final int MAX_IN_FLIGHT = 8_192;
 
   private enum State {
@@ -161,8 +161,9 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   /**
-   * Keeps the backlog moving; called under the lock. It drains on the timer thread, because a write
-   * from the event loop would overtake those that other threads have submitted.
+   * Schedules the sending of queued commands and a check for a silent server. Requires the lock.
+   * They are sent from the timer thread, because the event loop's writes would overtake earlier
+   * ones.
    */
   private void resume() {
     if (state != State.UP || waiting.isEmpty()) {
@@ -203,7 +204,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     progressCheckScheduled = schedule(() -> checkProgress(suspected), graceNanos) != null;
   }
 
-  /** Drops the backlog of a silent server. It takes two checks, as one may follow a JVM pause. */
+  /** Fails the backlog if two checks in a row find the server silent. One could be a JVM pause. */
   private void checkProgress(boolean suspected) {
     Deque<Call<?>> stalled;
     lock.lock();
@@ -221,7 +222,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     } finally {
       lock.unlock();
     }
-    // ConnectionGuard notices a dead connection only when something is written.
+    // Send one command anyway: ConnectionGuard notices a dead connection only on a write.
     dispatch(stalled.remove());
     stalled.forEach(call -> refuse(call, "the server has stopped answering"));
   }
@@ -280,7 +281,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     drain();
   }
 
-  /** Starts the grace period, once. Lettuce also reports each failed handshake as a disconnect. */
+  /** Starts queueing commands for a reconnect. Ignores repeats, which failed handshakes cause. */
   void onDisconnected() {
     lock.lock();
     try {
@@ -320,7 +321,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Ends the grace period early and fails the queued commands, as no reconnect is expected. */
+  /** Records why the server is unreachable, and fails any commands that await a reconnect. */
   void markUnreachable(String why) {
     Deque<Call<?>> queued;
     lastFailure = ". Last error: " + why;
@@ -376,7 +377,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     return state == State.RECONNECTING;
   }
 
-  /** Returns the number of commands that await a reply. */
+  /** Returns the number of commands that are queued or await a reply. */
   int pendingCount() {
     return pendingCount.get();
   }

@@ -47,7 +47,8 @@ import java.util.concurrent.TimeUnit;
  *       ({@link ConnectionGuard}).
  *   <li>It combines concurrent commands into one socket write, without delaying a single command.
  *   <li>It uses RESP3 if the server supports it, and otherwise RESP2.
- *   <li>It reads a cluster's topology every 30 seconds, and whenever {@link Topology} asks.
+ *   <li>It reads a cluster's topology periodically (by default every 30 seconds), and whenever
+ *       {@link Topology} asks.
  * </ul>
  */
 final class OwnedClient implements NettyCustomizer {

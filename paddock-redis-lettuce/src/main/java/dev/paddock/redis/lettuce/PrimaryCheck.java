@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * the Sentinels may yet report another server. If they report none within two seconds, the replica
  * serves reads and rejects writes.
  *
- * <p>The check passes if the ACL forbids ROLE or the reply times out. Thread-safe.
+ * <p>The check passes if ROLE fails or times out, as when the ACL forbids it. Thread-safe.
  */
 final class PrimaryCheck {
   private static final long RETRY_DELAY_NANOS = 250_000_000;

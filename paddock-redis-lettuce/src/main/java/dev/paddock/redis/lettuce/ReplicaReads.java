@@ -31,7 +31,7 @@ final class ReplicaReads implements Call.Owner {
   private volatile long timedOutAt;
 
   /**
-   * Takes over a connection.
+   * Creates a reader that owns the given connection.
    *
    * @param link the link to the primary
    * @param timeoutNanos how long to wait for a replica before reading from the primary

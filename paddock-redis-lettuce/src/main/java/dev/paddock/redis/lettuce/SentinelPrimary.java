@@ -49,7 +49,7 @@ final class SentinelPrimary implements Primary {
       new Serial(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));
 
-  /** The current connection, a candidate, and former ones that still await replies. */
+  /** Connections to the current primary, a new one being checked, and old ones not yet closed. */
   private final Set<StatefulRedisConnection<byte[], byte[]>> openConnections =
       ConcurrentHashMap.newKeySet();
 
@@ -76,7 +76,7 @@ final class SentinelPrimary implements Primary {
             environment, sentinelUri.getSentinelMasterId(), sentinels, failures, secrets);
   }
 
-  /** Asks the Sentinels, and connects to the primary. The caller closes this if that fails. */
+  /** Asks the Sentinels, and connects to the primary. If the stage fails, call {@link #close}. */
   CompletionStage<?> open() {
     return watch.start().thenCompose(this::connectTo).thenAccept(first -> current = first);
   }
@@ -150,7 +150,7 @@ final class SentinelPrimary implements Primary {
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
         (reply, failure) -> {
-          // If the ACL forbids ROLE, trust the Sentinels.
+          // If the server rejects ROLE, as its ACL may, trust the Sentinels.
           if (failure == null
               ? !PrimaryCheck.isReplica(reply)
               : failure instanceof RedisReplyException) {

@@ -62,7 +62,6 @@ final class Topology {
     return client.getPartitions().getMasterBySlot(slot);
   }
 
-  /** Returns host and port of all nodes. */
   Set<String> names() {
     Set<String> names = new HashSet<>();
     for (RedisClusterNode node : client.getPartitions()) {
@@ -71,7 +70,7 @@ final class Topology {
     return names;
   }
 
-  /** Returns host and port of the nodes that have slots. */
+  /** Returns the {@code host:port} of each primary that owns slots. */
   Set<String> masters() {
     Set<String> names = new HashSet<>();
     for (RedisClusterNode node : client.getPartitions()) {

@@ -17,7 +17,7 @@ import java.util.function.ObjLongConsumer;
 
 /**
  * Sends a read that any shard can answer. If one shard fails or is slow, the next is asked too, so
- * that a dead shard does not hold up the others. Thread-safe.
+ * that a dead shard does not hold up the read. Thread-safe.
  */
 public final class AnyShardReader {
   /**
@@ -34,7 +34,7 @@ public final class AnyShardReader {
   private volatile int preferredShard;
 
   /**
-   * Creates a sender.
+   * Creates a reader.
    *
    * @param keys a key in each shard to try
    * @param timer runs a task after a delay in nanoseconds

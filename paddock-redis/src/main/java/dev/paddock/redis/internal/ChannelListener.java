@@ -11,7 +11,7 @@ public interface ChannelListener {
   void message(byte[] message);
 
   /**
-   * Called when the subscription has ended or could not begin, but not after it was closed.
+   * Called if the subscription ends or cannot begin, unless the subscriber itself closed it.
    *
    * @param refused whether the ACL forbids the channel, so that retrying is pointless
    */

@@ -18,19 +18,19 @@ public record ClusterReply(Kind kind, String host, int port) {
   public enum Kind {
     /** Another node has the slot. */
     MOVED,
-    /** The slot is migrating, and these keys are already on the other node. */
+    /** The slot is migrating, and this node lacks the keys, so the target node must be asked. */
     ASK,
-    /** The slot is migrating, and the keys are split between the two nodes. */
+    /** The slot is migrating, and this node does not have all of the command's keys. */
     TRY_AGAIN,
     /** The slot has no primary, or this node was demoted or cannot reach the others. */
     FAILOVER,
-    /** An error that is unrelated to routing. */
+    /** An error that is unrelated to routing, or that a script hit after it had already written. */
     OTHER
   }
 
   private static final Pattern REDIRECT = Pattern.compile("(MOVED|ASK) \\d{1,5} (.*):(\\d{1,5})");
 
-  /** Matches anywhere, because a script's error wraps that of the failed command. */
+  /** Finds READONLY anywhere in an error, since a script's error wraps that of its command. */
   private static final Pattern READ_ONLY =
       Pattern.compile("(?<![A-Za-z0-9_])READONLY(?![A-Za-z0-9_])");
 

@@ -23,7 +23,7 @@ public final class RedisUriText {
           + " characters of user and password. With Sentinels:"
           + " redis-sentinel://user:password@host1:26379,host2:26379/0#name-of-the-primary";
 
-  /** Without a scheme the port is required, so that not every word passes for a host. */
+  /** Matches an address without a scheme. It needs a port, or any word would pass for a host. */
   private static final Pattern HOST_AND_PORT = Pattern.compile("[^/?#]+:[0-9]+([/?].*)?");
 
   private static final String SENTINEL_SCHEME = "redis-sentinel://";
@@ -33,7 +33,7 @@ public final class RedisUriText {
 
   private RedisUriText() {}
 
-  /** Strips whitespace, and rewrites {@code host:port} and Valkey's schemes to those of Redis. */
+  /** Strips whitespace, adds {@code redis://} to {@code host:port}, and maps Valkey's schemes. */
   static String normalized(String typed) {
     String uri = requireNonNull(typed, "uri").strip();
     if (!uri.contains("://")) {
@@ -42,7 +42,7 @@ public final class RedisUriText {
     return uri.replaceFirst("(?i)^valkey", "redis");
   }
 
-  /** Returns whether a URI has a scheme that {@link dev.paddock.Paddock#connect} accepts. */
+  /** Returns whether this is a Redis, Valkey or Sentinel URI, or a plain {@code host:port}. */
   public static boolean hasOurScheme(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, "redis://", 0, 8)

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * TRYAGAIN after ASK                  resend with one key declared
  * TRYAGAIN                            back off and start over
  * CLUSTERDOWN, MASTERDOWN, READONLY   refresh; on a cluster, back off and start over
- * no reply                            refresh; start over if the key has another server now
+ * no reply                            refresh; start over if redirected or the primary changed
  * </pre>
  *
  * <p>Retries end within a command timeout of the first failure, so time spent in a queue does not
@@ -74,7 +74,9 @@ public final class Router<N> {
       return false;
     }
 
-    /** Whether this is a cluster of {@linkplain ServerCheck#isVersion7 version 7} or later. */
+    /**
+     * Returns whether this is a cluster of {@linkplain ServerCheck#isVersion7 version 7} or later.
+     */
     default boolean isVersion7() {
       return false;
     }
@@ -93,7 +95,7 @@ public final class Router<N> {
     ASKING_ONE_KEY
   }
 
-  /** Sends one try of a command. */
+  /** Sends a command to one server. Called again for each redirect or retry. */
   @FunctionalInterface
   public interface Command<N, T extends @Nullable Object> {
     CompletionStage<T> send(N server, int slot, Mode mode);
@@ -117,7 +119,7 @@ public final class Router<N> {
   }
 
   /**
-   * Sends a keyless command, such as TIME, to the primary that owns {@code key}. Keyless commands
+   * Sends a keyless command, such as SCAN, to the primary that owns {@code key}. Keyless commands
    * are never redirected, so on a cluster it first reads the key to detect a moved slot.
    */
   public <T> CompletionStage<T> sendKeyless(

@@ -68,7 +68,7 @@ public final class SentinelWatch {
   private final CompletableFuture<Host> firstPrimary = new CompletableFuture<>();
   private volatile boolean closed;
 
-  // Only serialized tasks access these fields and those of the pollers.
+  // Only tasks that run on `serial` access these fields and those of the pollers.
   private @Nullable Function<Host, CompletionStage<?>> switchPrimary;
   private @Nullable Host current;
   private @Nullable Host failedTarget;

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks at startup that a server is suitable, and holds the result. Features are probed, because
- * compatible servers report arbitrary versions. A probe that the ACL forbids is skipped.
+ * compatible servers report arbitrary versions. A check is skipped if the ACL forbids its INFO,
+ * HELLO or EVAL.
  *
  * @param version null if the server does not report one
  */

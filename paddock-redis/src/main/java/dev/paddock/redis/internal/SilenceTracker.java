@@ -42,7 +42,7 @@ public final class SilenceTracker {
     lastProgressNanos = environment.nanoTime();
   }
 
-  /** Records the size of a reply, as an estimate for the replies that are still pending. */
+  /** Records the size of a single-value reply, as an estimate for the replies still pending. */
   public void recordReplySize(@Nullable Object reply) {
     if (reply instanceof byte[] value) {
       lastValueBytes = value.length;

@@ -137,7 +137,10 @@ public final class Subscriptions {
     connect();
   }
 
-  /** Sends what is needed to bring a topic to the wanted state. */
+  /**
+   * Subscribes to a channel that has listeners, and unsubscribes from one that has none. If it is
+   * already subscribed, completes its listeners' {@code ready()} stages.
+   */
   private void reconcile(Topic topic) {
     PubSubConnection connection = null;
     List<Subscription> confirmed = List.of();
@@ -171,7 +174,7 @@ public final class Subscriptions {
     reconcile(topic);
   }
 
-  /** Forgets a topic and returns its listeners. Called under the lock. */
+  /** Stops tracking a channel and returns its former listeners. Requires the lock. */
   private List<Subscription> drop(Topic topic) {
     List<Subscription> listeners = List.copyOf(topic.listeners);
     topic.listeners.clear();
@@ -341,7 +344,7 @@ public final class Subscriptions {
         } else if (topic.state == State.UNSUBSCRIBING) {
           topic.state = State.UNSUBSCRIBED;
         } else if (topic.state == State.SUBSCRIBED) {
-          // A server ends a sharded subscription by itself when the slot leaves.
+          // A server ends a sharded subscription by itself when the slot moves to another node.
           moved = drop(topic);
         }
       }
@@ -371,7 +374,8 @@ public final class Subscriptions {
           // harmless.
           topic.state = State.UNSUBSCRIBED;
         } else if (state == State.SUBSCRIBING) {
-          // Keep retrying a channel that once worked, because its listeners won't resubscribe.
+          // Drop the channel after a cluster routing error, or if the ACL has never allowed it.
+          // Retry after any other error, because the listeners will not resubscribe by themselves.
           if (elsewhere || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
             ended = drop(topic);
           } else {

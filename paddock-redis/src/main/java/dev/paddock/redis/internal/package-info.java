@@ -7,9 +7,10 @@
  *       a failed connect.
  *   <li>{@code Router} redirects and retries, and {@code TopologyRefresh} follows the cluster.
  *   <li>{@code SentinelWatch} follows the primary that Sentinels name.
- *   <li>{@code ConnectionPolicy} decides when to reconnect, and {@code Progress} when a command
- *       times out.
- *   <li>{@code Subscriptions} and {@code SlotSubscriptions} keep the channels and their backoff.
+ *   <li>{@code ConnectionPolicy} decides when to reconnect, and {@code SilenceTracker} when a
+ *       command times out.
+ *   <li>{@code Subscriptions} and {@code SlotSubscriptions} keep channels subscribed across
+ *       failures.
  *   <li>{@code ScriptFiles} reads the Lua scripts.
  * </ul>
  *

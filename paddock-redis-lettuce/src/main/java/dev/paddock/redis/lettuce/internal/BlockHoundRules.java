@@ -19,7 +19,7 @@ public final class BlockHoundRules implements BlockHoundIntegration {
   public void applyTo(BlockHound.Builder builder) {
     builder
         .allowBlockingCallsInside(ShortLock.class.getName(), "lock")
-        // It reads /dev/urandom, which never waits.
+        // randomLong may read /dev/urandom, which never blocks.
         .allowBlockingCallsInside(ENVIRONMENT, "randomLong")
         // The JDK's executors guard their queues and worker sets with short locks.
         .allowBlockingCallsInside(ENVIRONMENT, "schedule")
