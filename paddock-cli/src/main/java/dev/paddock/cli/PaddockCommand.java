@@ -85,7 +85,7 @@ public final class PaddockCommand implements Runnable {
 
   /**
    * Reports an unexpected exception. The doctor, lease and cache commands cannot use picocli's
-   * default exit code of 1, because they return it for normal results such as "not found".
+   * default exit code of 1, because they use that code for normal results such as "not found".
    */
   private static int handleInternalError(Exception e, CommandLine command, ParseResult parsed)
       throws Exception {

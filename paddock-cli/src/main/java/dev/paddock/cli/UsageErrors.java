@@ -25,7 +25,8 @@ final class UsageErrors {
       if (arg.contains("@") || arg.startsWith("--ask-password=")) {
         String value = arg.replaceFirst("^--[a-z-]+=", "");
         text = redact(text, value);
-        // The error for a list option quotes a single element.
+        // Redact each element too, because picocli's error for a list option quotes only the bad
+        // one.
         for (String part : value.split(",", -1)) {
           text = redact(text, part);
         }

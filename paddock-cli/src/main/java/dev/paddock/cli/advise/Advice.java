@@ -15,7 +15,6 @@ import java.util.Map;
  * fails.
  */
 final class Advice {
-  /** Euler's constant. */
   private static final double EULER_GAMMA = 0.5772156649;
 
   /** Early refresh caps the load time in its formula at this fraction of the TTL. */
@@ -146,6 +145,7 @@ final class Advice {
 
   /**
    * Returns the user's beta, or else the smallest beta from 1 to 10 that prevents enough expiries.
+   * Returns 10 if none does.
    */
   double beta() {
     if (workload.beta() > 0) {

@@ -28,7 +28,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock advise}: what to expect of a key, and how to set its cache. */
+/**
+ * Implements {@code paddock advise}, which estimates the load that a key causes and recommends
+ * cache settings.
+ */
 @Command(
     name = "advise",
     versionProvider = ProgramVersion.class,

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 
-/** Converts and formats durations as seconds, the unit of the formulas. */
+/** Parses duration options into seconds, and formats the report's durations, rates and numbers. */
 final class Seconds implements ITypeConverter<Double> {
 
   @Override
@@ -23,7 +23,7 @@ final class Seconds implements ITypeConverter<Double> {
     return Duration.ofNanos(Math.round(seconds * 1e9));
   }
 
-  /** Formats a duration with about three significant digits. */
+  /** Formats a duration in ms, s, min or h, depending on its length. */
   static String format(double seconds) {
     if (seconds < 1) {
       return formatNumber(seconds * 1_000) + " ms";
@@ -43,7 +43,7 @@ final class Seconds implements ITypeConverter<Double> {
         : BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
   }
 
-  /** Formats a number with about three significant digits. */
+  /** Formats a number with up to two decimals; larger numbers get fewer. */
   static String formatNumber(double value) {
     double size = Math.abs(value);
     String form = size >= 100 || value == Math.rint(value) ? "%.0f" : size >= 10 ? "%.1f" : "%.2f";

@@ -22,7 +22,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements the {@code paddock cache invalidate} command. */
 @Command(
     name = "invalidate",
     description = {

@@ -41,13 +41,12 @@ final class CacheScanner {
 
   private static final int BATCH_SIZE = 1_000;
 
-  /** Stop looking for a tagged value after this many untagged ones. */
+  /** The number of untagged values after which a scan stops looking for a tagged one. */
   private static final int SAMPLE_SIZE = 1_000;
 
   /** The maximum number of keys to read when looking for the same cache under another prefix. */
   private static final int MAX_PREFIX_PROBES = 20;
 
-  /** The number of example keys to show when asking for confirmation. */
   private static final int MAX_EXAMPLES = 5;
 
   private static final byte[] INTERNAL_KEY_PREFIX = StoredForm.KEYS.getBytes(UTF_8);
@@ -147,7 +146,7 @@ final class CacheScanner {
         : null;
   }
 
-  /** Spring puts two colons between the cache name and the key, where Paddock puts one. */
+  /** Returns whether the key has Spring's two colons after the cache name. Paddock uses one. */
   private boolean hasSpringFormat(byte[] key, String keyPrefix) {
     return new String(key, UTF_8).startsWith(keyPrefix + new String(name, UTF_8) + ":");
   }

@@ -31,7 +31,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements the {@code paddock cache watch} command. */
 @Command(
     name = "watch",
     description = {

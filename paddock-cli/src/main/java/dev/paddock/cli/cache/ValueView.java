@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param leaseIsForeign whether the lease's key holds something other than a lease
  * @param invalidationTimes the invalidation timestamp of each tag in server milliseconds; the empty
  *     tag stands for the whole cache
- * @param markerVersions the current version of the cache's marker, then of each tag's marker
+ * @param markerVersions the current versions of the keys that record invalidations: first the whole
+ *     cache's, then each tag's
  * @param nowMillis the server's time
  */
 record ValueView(

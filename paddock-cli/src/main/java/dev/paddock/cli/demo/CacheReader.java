@@ -16,7 +16,7 @@ interface CacheReader {
     boolean hasTimeLeft();
   }
 
-  /** Stores a value and waits for it to expire. */
+  /** Leaves the key expired or missing, as if the value had been stored and its TTL had run out. */
   void seedExpired(CacheSpec spec, Leaderboard value) throws InterruptedException;
 
   void invalidate(CacheSpec spec);

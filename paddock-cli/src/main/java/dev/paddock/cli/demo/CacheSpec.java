@@ -13,9 +13,9 @@ package dev.paddock.cli.demo;
  * @param coolDownMillis the backoff after a failed load
  */
 record CacheSpec(String name, long leaseMillis, long staleMillis, long coolDownMillis) {
-  /** The cache key that callers read. */
+  /** The cache key that callers read, except in cold-start experiments. */
   static final String KEY = "world";
 
-  /** Long enough that no value expires during an experiment. */
+  /** The default TTL, long enough that values do not expire during an experiment. */
   static final long TIME_TO_LIVE_MILLIS = 600_000;
 }

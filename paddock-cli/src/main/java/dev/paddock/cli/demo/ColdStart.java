@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thousands of different keys miss together, so only a limit on loads can protect the source.
+ * An experiment in which thousands of different keys miss together, so only a limit on loads can
+ * protect the source.
  *
  * @param variant which limit applies, and whether a process is killed
  * @param processes the size of the fleet; null for the size in the settings

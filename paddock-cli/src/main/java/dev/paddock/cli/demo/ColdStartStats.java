@@ -53,7 +53,10 @@ record ColdStartStats(
    */
   record Permits(int permits, long returnMillis) {}
 
-  /** Computes the figures from the loads of the {@code processes} that survived. */
+  /**
+   * Computes the statistics from the loads of the surviving processes, of which there are {@code
+   * processes}.
+   */
   static ColdStartStats of(
       ColdStart.Variant variant, List<Load> loads, int processes, @Nullable Permits killed) {
     long first = loads.stream().mapToLong(Load::beganMicros).min().orElse(0);

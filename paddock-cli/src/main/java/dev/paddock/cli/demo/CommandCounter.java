@@ -50,7 +50,7 @@ final class CommandCounter implements AutoCloseable {
   private long count;
   private long lastMarker;
 
-  /** A monitored server and the last sync marker seen in its output. */
+  /** A monitored server, and the number of the last ECHO from this counter seen in its output. */
   private static final class MonitoredServer {
     final Monitor monitor;
     long lastMarkerSeen;

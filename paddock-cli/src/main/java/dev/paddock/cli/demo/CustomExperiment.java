@@ -38,7 +38,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
     KILL,
     /** Pauses the loading process for more than two lease durations. */
     PAUSE,
-    /** The value is invalidated by another process. */
+    /** Invalidates the key from another process. */
     INVALIDATE,
     /** Kills the key's primary and waits for a replica to be promoted. */
     FAILOVER,

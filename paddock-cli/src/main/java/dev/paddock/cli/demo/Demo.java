@@ -45,7 +45,7 @@ final class Demo implements AutoCloseable {
   private volatile @Nullable WorkerPool poolToKill;
   private List<WarmUp> warmUps = List.of();
 
-  /** Counts runs, to give each a unique cache name. */
+  /** The number of lab runs so far, which makes their cache names unique. */
   private int runCount;
 
   Demo(Settings settings, Duration timeout, PrintStream progress) {
@@ -138,7 +138,10 @@ final class Demo implements AutoCloseable {
     return redis.version() + (topology.isEmpty() ? "" : " (" + topology + ")");
   }
 
-  /** Runs one experiment, reusing the servers and workers. The topology must not change. */
+  /**
+   * Runs one experiment, reusing the servers and workers. The topology must be the same as in
+   * earlier runs.
+   */
   Row run(Experiment experiment, Settings sizes) throws IOException, InterruptedException {
     resize(experiment.effectiveSettings(sizes));
     runCount++;

@@ -70,10 +70,10 @@ public final class DemoCommand implements Callable<Integer> {
   private static final int MIN_CALLERS = 5;
   private static final List<Integer> COLD_START_PROCESS_COUNTS = List.of(4, 8);
 
-  /** The time allowed for everything but loads, enough for a very busy machine. */
+  /** The fixed part of an experiment's timeout, enough for a very busy machine. */
   private static final Duration BASE_TIMEOUT = Duration.ofSeconds(60);
 
-  /** No experiment takes as long as this many consecutive loads. */
+  /** The part of an experiment's timeout that scales with the load time, as a multiple of it. */
   private static final int TIMEOUT_IN_LOADS = 30;
 
   @Spec private @Nullable CommandSpec spec;
@@ -184,7 +184,6 @@ public final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the time after which an experiment is aborted. */
   static Duration timeout(Settings settings) {
     return BASE_TIMEOUT.plusMillis(TIMEOUT_IN_LOADS * settings.loadMillis());
   }

@@ -14,10 +14,8 @@ interface Experiment {
   /** Returns the name used in {@code --only}, in lowercase with hyphens. */
   String name();
 
-  /** Returns a short phrase that describes the experiment. */
   String summary();
 
-  /** Describes the expected outcome. */
   String expectedOutcome(Settings settings);
 
   /**
@@ -28,7 +26,6 @@ interface Experiment {
     return EnumSet.allOf(Topology.class);
   }
 
-  /** Returns every read strategy that the experiment uses. */
   Set<Strategy> strategies();
 
   /**
@@ -54,8 +51,8 @@ interface Experiment {
   }
 
   /**
-   * Returns whether the limit on source connections applies. The other experiments look for
-   * overlapping loads, which the limit would hide.
+   * Returns whether the limit on source connections applies. By default it applies only to stampede
+   * experiments, because it would hide the overlapping loads that others look for.
    */
   default boolean usesConnectionLimit() {
     return workload() == Workload.STAMPEDE;

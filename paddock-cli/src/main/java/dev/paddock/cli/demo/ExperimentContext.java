@@ -71,7 +71,7 @@ final class ExperimentContext {
     return journal;
   }
 
-  /** Adds an action of the coordinator to a row of the lab's timeline. */
+  /** Adds an event, such as a server fault, to a row of the lab's timeline. */
   void addToTimeline(String lane, String kind, @Nullable String detail) {
     journal.addToTimeline(Journal.COORDINATOR, lane, kind, detail);
   }
@@ -169,7 +169,6 @@ final class ExperimentContext {
     configureLoads(false, false, true, false);
   }
 
-  /** Makes each load run until it has been invalidated. */
   void runLoadsUntilInvalidated() {
     configureLoads(false, false, false, true);
   }
@@ -203,7 +202,9 @@ final class ExperimentContext {
     return startRound(strategy, spec, settings.callers(), 1, true, WarmUp.LONG_TIMEOUT_MILLIS);
   }
 
-  /** Like {@link #readOnce}, but hand-written recipes give up after the timeout. */
+  /**
+   * Like {@link #readOnce}, but hand-written recipes stop waiting for their lock after the timeout.
+   */
   Round readWithTimeout(Strategy strategy, CacheSpec spec, long timeoutMillis) {
     return startRound(strategy, spec, settings.callers(), 1, false, timeoutMillis);
   }

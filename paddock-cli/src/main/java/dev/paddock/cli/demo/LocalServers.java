@@ -16,7 +16,6 @@ import java.util.function.Supplier;
 
 /** Redis servers that the demo started itself, and so may inject faults into. */
 interface LocalServers extends AutoCloseable {
-  /** Servers that fail over automatically. */
   interface WithFailover extends LocalServers {
     /** Kills the key's primary with SIGKILL and returns its host and port. */
     String killMaster(String key);
@@ -28,7 +27,6 @@ interface LocalServers extends AutoCloseable {
     void restore();
   }
 
-  /** Servers that can migrate cluster slots. */
   interface WithSlots extends LocalServers {
     /**
      * Migrates the key's slot to another master, and returns how many milliseconds its keys took to
@@ -40,7 +38,6 @@ interface LocalServers extends AutoCloseable {
     boolean isMigrated(String key);
   }
 
-  /** A server with an adjustable clock. */
   interface WithClock extends LocalServers {
     /** Sets how far the server's wall clock is ahead of the real time. */
     void setClock(Duration ahead);

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * A hot key is missing while its source stalls. After the stall, the queries that keep arriving
- * overload the source unless the cache holds them back. The coordinator simulates the source,
- * because all processes share it.
+ * An experiment in which a hot key is missing while its source stalls. After the stall, the queries
+ * that keep arriving overload the source unless the cache holds them back. The coordinator
+ * simulates the source, because all processes share it.
  *
  * @param control whether callers read without Paddock
  */

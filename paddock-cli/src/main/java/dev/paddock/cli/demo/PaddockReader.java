@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads through Paddock's public cache API. */
 final class PaddockReader implements CacheReader {
   /**
-   * Far longer than any expected wait, so that a stuck caller shows in the results instead of
-   * timing out.
+   * The limit for waits and loads. It is far longer than either should take, so that a stuck caller
+   * shows up as a long wait.
    */
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(50);
 

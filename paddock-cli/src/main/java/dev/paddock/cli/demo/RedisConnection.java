@@ -31,7 +31,10 @@ final class RedisConnection implements AutoCloseable {
   private static final Duration TOPOLOGY_REFRESH_PERIOD = Duration.ofSeconds(5);
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Allows a long time to connect, because all workers start together, possibly on few cores. */
+  /**
+   * Socket options with a long connect timeout, because all workers start together, possibly on few
+   * cores.
+   */
   private static final SocketOptions SOCKET_OPTIONS =
       SocketOptions.builder().connectTimeout(Duration.ofSeconds(30)).build();
 

@@ -58,7 +58,6 @@ final class Round {
                 : null);
   }
 
-  /** Returns whether all callers have finished. */
   boolean isOver() {
     return resultsIfComplete(journal.entries()) != null;
   }

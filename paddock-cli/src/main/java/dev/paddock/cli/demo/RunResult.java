@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param staleAnswers the number of reads that returned an outdated value
  * @param redisCommands the number of commands that the workers sent, or null if unknown
- * @param longestStallMillis the longest time that a worker could not reach Redis or, where it
- *     matters, started its reads late
+ * @param longestStallMillis the longest time that a worker could not reach Redis or was otherwise
+ *     delayed, by a late start or a slot migration
  * @param coldStart null except in cold-start experiments
  */
 record RunResult(
@@ -45,7 +45,6 @@ record RunResult(
         null);
   }
 
-  /** Returns the failed result of an aborted run. */
   static RunResult aborted(String why) {
     return new RunResult(
         0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, new Verdict(false, why), null);

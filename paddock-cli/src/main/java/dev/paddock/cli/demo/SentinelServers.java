@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A primary with replicas and Sentinels, for failover experiments. */
 final class SentinelServers implements LocalServers.WithFailover {
-  /** Long enough to avoid a false failover while all workers start. */
+  /**
+   * Sentinel's down-after-milliseconds: long enough to avoid a false failover while the workers
+   * start.
+   */
   private static final Duration DOWN_AFTER = Duration.ofSeconds(2);
 
   private final SentinelGroup group;

@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * has one.
  */
 final class SimulatedDatabase {
-  /** A simulated query failure. */
   static final class QueryException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -130,7 +129,10 @@ final class SimulatedDatabase {
     return load(spec, WallClock.micros());
   }
 
-  /** Runs the query under a lock that was requested at {@code requestedMicros}. */
+  /**
+   * Runs the query. {@code requestedMicros} is when the caller asked for its lock, or else for this
+   * load.
+   */
   Leaderboard load(CacheSpec spec, long requestedMicros)
       throws QueryException, InterruptedException {
     takeConnection();
@@ -201,7 +203,7 @@ final class SimulatedDatabase {
     lock.lock();
     try {
       long micros = TimeUnit.MILLISECONDS.toMicros(config.loadMillis());
-      // Seeded by the version, so that the same loads take the same time in each repetition.
+      // Seed with the version, so that a load's duration is reproducible.
       return config.randomDuration()
           ? micros + (long) (micros * new SplittableRandom(version).nextDouble())
           : micros;

@@ -67,7 +67,8 @@ final class SlotMigration implements Experiment {
     List<Load> loads = context.loads(spec);
     int other = (load.process() + 1) % settings.processes();
     boolean stored = context.storedVersion(other, spec) == loads.get(loads.size() - 1).version();
-    // While a lease is at one end and its value would be at the other, nobody can renew it.
+    // Count the migration as a stall: the lease cannot be renewed while its key and the value's key
+    // are on different masters.
     long stallMillis =
         Math.max(moveMillis, Math.max(first.longestStallMillis(), second.longestStallMillis()));
     return RunResult.of(

@@ -84,7 +84,7 @@ final class StallMeter {
       probeCache.lookup(probeKey);
       return true;
     } catch (StoreException e) {
-      // The next tick retries.
+      // The next probe follows shortly.
       return false;
     }
   }

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * moment.
  */
 final class StampedeExperiment implements Experiment {
-  /** Decides whether a run had the expected outcome. */
   interface Evaluator {
     Verdict evaluate(Settings settings, List<Load> loads, int staleAnswers, Round.Result result);
   }

@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
-/** Computes statistics from the messages of an experiment. */
 final class Statistics {
   private Statistics() {}
 
@@ -72,7 +71,6 @@ final class Statistics {
     return most;
   }
 
-  /** Returns the peak number of concurrent loads within any single process. */
   static int peakConcurrencyPerProcess(Collection<Load> loads) {
     return loads.stream().collect(Collectors.groupingBy(Load::process)).values().stream()
         .mapToInt(Statistics::peakConcurrency)
@@ -84,7 +82,6 @@ final class Statistics {
     return loads.stream().mapToLong(instant).sorted().toArray();
   }
 
-  /** Returns the number of loads that the busiest process ran. */
   static int maxLoadsPerProcess(Collection<Load> loads) {
     Map<Integer, Integer> counts = new HashMap<>();
     loads.forEach(load -> counts.merge(load.process(), 1, Integer::sum));

@@ -7,7 +7,10 @@ package dev.paddock.cli.demo;
 import java.util.List;
 import java.util.Set;
 
-/** An experiment in which reads arrive at a fixed rate. It comes in a pair with its control. */
+/**
+ * An experiment in which reads arrive at a fixed rate. Each has a control variant without the
+ * feature under test.
+ */
 interface SteadyTraffic extends Experiment {
   int DURATION_SECONDS = 11;
   long LOAD_MILLIS = 200;

@@ -16,7 +16,7 @@ final class Table {
 
   private Table() {}
 
-  /** Draws the report; {@code rows} are the results of {@code experiments}, in the same order. */
+  /** Formats the report; {@code rows} are the results of {@code experiments}, in the same order. */
   static String render(
       Settings settings,
       String redisVersion,

@@ -9,13 +9,12 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Converts Paddock's cache events to events for the lab's timeline. */
 final class TimelineEvents {
   private TimelineEvents() {}
 
   /**
-   * Returns null for events that the timeline omits, such as hits, or gets directly from the
-   * loader.
+   * Converts a cache event. Returns null if the timeline omits it (such as a hit) or gets it from
+   * the loader instead.
    */
   static WorkerMessage.@Nullable TimelineEvent of(CacheEvent event, long atMicros) {
     if (event instanceof CacheEvent.LeaseGranted granted) {

@@ -8,7 +8,7 @@ package dev.paddock.cli.demo;
  * Whether an experiment had its expected outcome.
  *
  * @param explainedByStall whether a stalled process could explain the failure, such as an extra
- *     load after a lost lease; never true for an outdated or missing value
+ *     load after a lost lease; never true for an outdated value
  * @param observed a description of what happened
  */
 record Verdict(boolean met, boolean explainedByStall, String observed) {

@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
  * callers all start well within one load time.
  */
 final class Verdicts {
-  /** The minimum percentage of callers that are expected to load without protection. */
   static final int UNPROTECTED_PERCENT = 80;
 
   /** Added to time limits to allow for a busy machine. */

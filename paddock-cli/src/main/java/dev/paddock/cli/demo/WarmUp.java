@@ -16,10 +16,13 @@ import java.util.Set;
  * @param timeoutMillis how long a hand-written recipe retries before it gives up
  */
 record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
-  /** Longer than any experiment may take. */
+  /** A read timeout of ten minutes, for rounds in which callers should not give up. */
   static final long LONG_TIMEOUT_MILLIS = 600_000;
 
-  /** A lock serializes its callers, so more of them would only slow the warm-up down. */
+  /**
+   * The callers per process when warming up a lock. They run one at a time, so more would only take
+   * longer.
+   */
   private static final int LOCK_CALLERS = 2;
 
   private static final long LOCK_TIMEOUT_MILLIS = 300;

@@ -37,7 +37,7 @@ import picocli.CommandLine.Command;
  */
 @Command(name = "worker", hidden = true)
 public final class WorkerCommand implements Callable<Integer> {
-  /** Generous, because all workers start together, possibly on few cores. */
+  /** A long timeout, because all workers start together, possibly on few cores. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
   private static final long SEED_RETRY_MILLIS = 20;

@@ -101,7 +101,6 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  /** Kills all workers without waiting for them. */
   void destroy() {
     workers().forEach(WorkerProcess::destroy);
     workers.clear();

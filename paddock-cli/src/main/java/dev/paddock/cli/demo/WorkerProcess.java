@@ -95,7 +95,6 @@ final class WorkerProcess {
     process.awaitEnd();
   }
 
-  /** Kills the worker without waiting for it. */
   void destroy() {
     process.destroy();
   }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** The minimal ACL for some features and key prefixes. */
 record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels) {
-  /** Redis 6 rejects an ACL that names these. */
+  /** The sharded pub/sub commands, which Redis 6 rejects in an ACL. */
   private static final Set<String> SHARDED_PUBSUB_RULES =
       Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
 
@@ -28,7 +28,10 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
         .toList();
   }
 
-  /** Fills in a prefix. ACL patterns cannot hold spaces, and redis-cli would interpret quotes. */
+  /**
+   * Substitutes the escaped prefix into a rule. Spaces, control characters and quotes become {@code
+   * ?}, because ACL patterns or redis-cli cannot take them.
+   */
   static String rule(String template, String prefix) {
     return template.replace(
         "PREFIX",

@@ -97,7 +97,7 @@ final class CacheTrial {
   private void invalidateTag() throws ExecutionException, InterruptedException, TimeoutException {
     BarrierRequest request =
         new BarrierRequest(BarrierRequest.keyOf(namespace, id), namespace, id, 0, 1);
-    // Every load of a cache with tags needs write access to the cache's marker.
+    // With tags, every load needs write access to the key that records when the cache was cleared.
     trial.await(
         Objects.requireNonNull(store.markers())
             .keep(new BarrierRequest(BarrierRequest.keyOf(namespace, null), namespace, "a", 0, 1)));

@@ -179,8 +179,8 @@ final class Doctor {
   }
 
   /**
-   * Returns whether the user gave this server's address directly, in which case it must be a
-   * primary.
+   * Returns whether the server must be a primary: the user gave its address, and it is not a
+   * cluster node.
    */
   private boolean mustBePrimary(ConnectedServer server) {
     return !server.facts().isCluster()

@@ -219,7 +219,8 @@ public final class DoctorCommand implements Callable<Integer> {
   }
 
   /**
-   * Removes the server name so that equal findings can be merged. Measurements are never merged.
+   * Removes the server name so that equal findings can be merged. Latency and clock findings keep
+   * it.
    */
   private static Finding withoutServer(Finding finding) {
     return finding.check().equals("latency") || finding.check().equals("clock")
@@ -299,7 +300,8 @@ public final class DoctorCommand implements Callable<Integer> {
   }
 
   private Acl acl(boolean redlock) {
-    // A check should not fault rules that may never be needed, but a printed ACL must cover them.
+    // By default, check only the common features, but print an ACL that also covers Spring, the
+    // outbox and load limits.
     List<Feature> defaults =
         printAcl
             ? List.of(Feature.NEAR_CACHE, Feature.LOAD_LIMIT, Feature.OUTBOX, Feature.LEASES)

@@ -46,7 +46,9 @@ enum Feature {
       "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
           + " +unsubscribe";
 
-  /** These add to the default features instead of replacing them. */
+  /**
+   * The features that {@code --for} adds to the defaults. Naming any other replaces the defaults.
+   */
   private static final Set<Feature> ADDITIONS =
       Set.of(SENTINEL, CLUSTER, DATABASE, CLIENT_NAME, TOOLS);
 

@@ -26,10 +26,9 @@ final class KeyScan {
   private static final int BATCH_SIZE = 1_000;
   private static final int MAX_EXAMPLES = 3;
 
-  /** The longest lease duration that Paddock accepts. */
   private static final Duration LEASE_MAX = Duration.ofDays(1);
 
-  /** A fill lease's key is kept for ten times the lease duration. */
+  /** The longest TTL of a fill lease's key: ten times the longest lease duration. */
   private static final Duration MAX_FILL_LEASE_TTL = Duration.ofDays(10);
 
   private final String address;

@@ -26,7 +26,7 @@ import java.util.UUID;
  * optional.
  */
 final class PermissionCheck {
-  /** Arguments by command. KEY is an unused key; EVAL runs the script "return". */
+  /** The arguments that test each read or script command. KEY stands for an unused key. */
   private static final Map<String, String> READ_PROBES =
       Map.ofEntries(
           entry("eval", "return 1 KEY"),
@@ -111,9 +111,9 @@ final class PermissionCheck {
     if (rule.startsWith("~pdk:probe:")
         || rule.startsWith("~pdk:changes:")
         || rule.contains("pdk:adopted:signal:")) {
-      // Paddock works without the probe keys, and only some caches need the signal keys. The
-      // changes key matters only if the service shards PUBLISH, and then the notification trial
-      // fails too.
+      // Paddock works without pdk:probe: keys, and only some caches need pdk:adopted:signal: keys.
+      // The pdk:changes: key matters only if the service shards PUBLISH, and then the notification
+      // check fails too.
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")
@@ -143,7 +143,10 @@ final class PermissionCheck {
     return error.startsWith("NOPERM") && !error.contains(" to access ");
   }
 
-  /** INCR has no argument that could be invalid, so it is tried on a short-lived string. */
+  /**
+   * Tries INCR on a short-lived string, because it takes no argument that could be made invalid.
+   * Returns the error, if any.
+   */
   private String probeIncr(String key) {
     if (readOnly || !errorOf("set", List.of(key, "x", "PX", "60000")).isEmpty()) {
       return "";

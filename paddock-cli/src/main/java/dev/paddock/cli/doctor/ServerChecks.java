@@ -83,7 +83,9 @@ final class ServerChecks {
         + (usesLeases && !redlock ? ". No lock can be acquired" : "");
   }
 
-  /** Extends advice about locks, which are checked by default even on a server that only caches. */
+  /**
+   * Adds a hint on skipping the lock checks, which run by default even if Redis is only a cache.
+   */
   private String lockAdvice(String advice) {
     return usesCaches
         ? advice
@@ -217,8 +219,8 @@ final class ServerChecks {
   }
 
   /**
-   * Warns if leases have no append-only file, or caches have only snapshots. A failed write to disk
-   * is a fault.
+   * Warns if a restart could lose leases (except on Redlock) or restore invalidated values. A
+   * failed write to disk is a fault.
    */
   void checkPersistence(ServerInfo node) {
     String address = node.address();

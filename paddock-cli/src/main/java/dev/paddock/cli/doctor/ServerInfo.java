@@ -67,7 +67,7 @@ record ServerInfo(
     return mode(info).equals("cluster");
   }
 
-  /** Valkey reports server_mode where Redis reports redis_mode. */
+  /** Returns standalone, cluster or sentinel, from Valkey's server_mode or Redis's redis_mode. */
   static String mode(Map<String, String> info) {
     return info.getOrDefault("server_mode", info.getOrDefault("redis_mode", ""));
   }

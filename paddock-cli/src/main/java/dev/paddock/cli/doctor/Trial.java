@@ -20,10 +20,9 @@ import org.jspecify.annotations.Nullable;
  * scripts, keys and channels are allowed.
  */
 final class Trial {
-  /** Part of every key that the doctor writes. */
+  /** The name used in the doctor's temporary cache keys and leases. */
   static final String NAME = "paddock-doctor";
 
-  /** The TTL of trial values and leases. */
   static final Duration TTL = Duration.ofSeconds(30);
 
   interface Step {

@@ -308,7 +308,6 @@ final class Chromium implements AutoCloseable {
         });
   }
 
-  /** Receives DevTools replies and events. */
   private final class DevToolsListener implements WebSocket.Listener {
     private final StringBuilder text = new StringBuilder();
 

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** One run of an experiment. Keeps its events for clients that connect late. Thread-safe. */
 final class Run {
   /**
-   * More events than the page can draw. Further timeline events are replaced by one "cut" event.
+   * The number of events after which a run drops timeline events, because the page cannot draw
+   * more. One "cut" event marks the point.
    */
   static final int LINES_MAX = 200_000;
 
@@ -47,7 +48,6 @@ final class Run {
     return plan;
   }
 
-  /** Appends a JSON event. */
   void publish(String line) {
     lock.lock();
     try {
@@ -68,7 +68,6 @@ final class Run {
     endWith(null);
   }
 
-  /** Ends the run because the lab is shutting down. */
   void endOnShutdown() {
     endWith(CLOSED_EVENT);
   }
@@ -136,7 +135,6 @@ final class Run {
     }
   }
 
-  /** Returns the JSON events so far. */
   List<String> lines() {
     lock.lock();
     try {

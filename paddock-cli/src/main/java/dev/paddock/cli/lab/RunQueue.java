@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * Executes runs one at a time, because competing for CPU would distort their results. Thread-safe.
  */
 final class RunQueue implements AutoCloseable {
-  /** The number of recent runs to keep in memory. */
   private static final int MAX_RETAINED = 12;
 
   private static final int MAX_QUEUED = 4;
@@ -41,7 +40,6 @@ final class RunQueue implements AutoCloseable {
           task -> new Thread(task, "paddock-lab-runner"));
   private long lastId;
 
-  /** Thrown when the queue of runs is full. */
   static final class FullException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -3,11 +3,11 @@
  * LabServer} serves the page and its API, and {@code RunQueue} queues experiments for {@link
  * dev.paddock.cli.demo.LiveDemo}. The page's sources are in {@code paddock-cli/web}.
  *
- * <p>The charts show every phase of an experiment, but the numbers cover only the checked phase.
- * The page computes when locks and leases expire, and the workers report everything else. Events
- * can therefore arrive late, a killed worker loses its last ones, and waits are slightly longer
- * than in the demo. "Lease in doubt, then renewed" means that a stalled holder reported LeaseLost,
- * but no other process took its lease.
+ * <p>The charts show every phase of an experiment, but the numbers cover only the phase that
+ * decides whether it passes. The page computes when locks and leases expire, and the workers report
+ * everything else. Events can therefore arrive late, a killed worker loses its last ones, and waits
+ * are slightly longer than in the demo. "Lease in doubt, then renewed" means that a stalled holder
+ * reported LeaseLost, but no other process took its lease.
  */
 @NullMarked
 package dev.paddock.cli.lab;

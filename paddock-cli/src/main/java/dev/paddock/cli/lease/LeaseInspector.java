@@ -133,7 +133,10 @@ final class LeaseInspector implements AutoCloseable {
     }
   }
 
-  /** Returns the number of processes queued for the lease, or null if no server responds. */
+  /**
+   * Returns the number of processes queued for the lease (at most 1 for a Redlock), or null if
+   * unknown.
+   */
   private @Nullable Integer countWaiters(String name) {
     byte[] queueField = "q".getBytes(UTF_8);
     if (!address.isRedlock()) {

@@ -15,7 +15,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements the {@code paddock lease list} command. */
 @Command(
     name = "list",
     description = {"Lists leases and their holders, using SCAN. Changes nothing.", ""},

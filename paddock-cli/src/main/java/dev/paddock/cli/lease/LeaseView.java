@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 record LeaseView(
     LeaseInspection inspection, @Nullable Integer waiting, boolean redlock, long atMillis) {
 
-  /** The remaining time of a lease whose key has no TTL. Paddock never creates such a key. */
+  /**
+   * Stands for the remaining time of a lease whose key has no TTL. Paddock never creates such a
+   * key.
+   */
   private static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
 
   private static Duration remainingOn(LeaseInspection.Node node) {

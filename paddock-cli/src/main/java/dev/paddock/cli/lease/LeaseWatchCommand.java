@@ -24,7 +24,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements the {@code paddock lease watch} command. */
 @Command(
     name = "watch",
     description = {

@@ -13,7 +13,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements the {@code paddock lease bootstrap} command. */
 @Command(
     name = "bootstrap",
     description = {

@@ -17,7 +17,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements the {@code paddock lease status} command. */
 @Command(
     name = "status",
     description = {"Shows which servers of a Redlock group vote. Changes nothing.", ""},

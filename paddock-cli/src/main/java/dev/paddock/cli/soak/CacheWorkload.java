@@ -33,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * must never go missing.
  */
 final class CacheWorkload {
-  /** A deliberate load failure. */
   private static final class SourceException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * client that routes through them. Other workers let Paddock create its clients.
  */
 final class Connections implements AutoCloseable {
-  /** Generous, because all workers start together, possibly on few cores. */
+  /** A long timeout, because all workers start together, possibly on few cores. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration TOPOLOGY_REFRESH_PERIOD = Duration.ofSeconds(2);

@@ -28,7 +28,10 @@ import java.util.stream.Stream;
 import org.h2.tools.Server;
 import org.jspecify.annotations.Nullable;
 
-/** The soak's own database server: PostgreSQL, or H2 for registers if none is installed. */
+/**
+ * The soak test's own database server: PostgreSQL or, if that is unavailable, H2. The outbox
+ * workload requires PostgreSQL.
+ */
 final class Database implements AutoCloseable {
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
   private static final String PATH_VARIABLE = "PADDOCK_POSTGRES";
@@ -38,7 +41,7 @@ final class Database implements AutoCloseable {
           + PATH_VARIABLE
           + " to its folder.";
 
-  /** Called {@code nogroup} on Debian and {@code nobody} elsewhere. */
+  /** The ID of the group called {@code nogroup} on Debian and {@code nobody} elsewhere. */
   private static final int UNPRIVILEGED_GROUP = 65534;
 
   private static final Path DEBIAN_INSTALL_DIR = Paths.get("/usr/lib/postgresql");

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 interface Deployment extends AutoCloseable {
   long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
 
-  /** Twice the time after which Sentinel and Cluster abandon a failover. */
+  /**
+   * The delay before a failover is requested again: twice the time after which Sentinel and Cluster
+   * abandon one.
+   */
   long FAILOVER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**

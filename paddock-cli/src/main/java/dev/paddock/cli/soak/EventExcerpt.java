@@ -11,10 +11,11 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Collects the events of one key or register around a violation, for the report. Not thread-safe.
+ * Collects the events of one cache key or database counter around a violation, for the report. Not
+ * thread-safe.
  */
 final class EventExcerpt {
-  /** Keeps the excerpt to one screen. */
+  /** The maximum number of lines, so that the excerpt fits on one screen. */
   static final int LINES_MAX = 24;
 
   /** The number of events to show after the violation. They reveal how pending operations ended. */

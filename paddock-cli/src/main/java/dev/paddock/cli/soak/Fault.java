@@ -21,11 +21,14 @@ enum Fault {
   SERVER_STOP(false, "server stopped"),
   /** Kills a primary with SIGKILL, and restarts it without its data. */
   SERVER_KILL(true, "server killed"),
-  /** All connections of a worker are reset, and new ones refused. */
+  /**
+   * Resets a worker's connections and refuses new ones. On Redlock, link faults affect all workers'
+   * connections to one server instead.
+   */
   LINK_CUT(false, "link cut"),
-  /** Delays a worker's requests and replies. */
+  /** Delays requests and replies between workers and Redis. */
   LINK_SLOW(false, "link slow"),
-  /** Silently drops either a worker's requests or its replies. */
+  /** Silently drops either the requests or the replies between workers and Redis. */
   LINK_ONE_WAY(false, "link one-way"),
   /** Drops all packets to and from a primary. */
   PARTITION(true, "partition"),
@@ -40,7 +43,7 @@ enum Fault {
   OUT_OF_MEMORY(false, "out of memory"),
   /** Promotes a replica while its primary is healthy. */
   FAILOVER(true, "failover"),
-  /** A slot with keys in it moves to another master. */
+  /** Migrates a cluster slot to another master, preferring a slot that has keys. */
   SLOT_MOVE(true, "slot moved"),
   /** Temporarily shifts a server's clock. */
   CLOCK_JUMP(false, "clock jump");

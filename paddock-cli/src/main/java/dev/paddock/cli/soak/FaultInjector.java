@@ -33,7 +33,10 @@ final class FaultInjector {
   private static final long LOAD_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int SECOND_FAULT_PERCENT = 25;
 
-  /** Extends a period of data loss until the values stored during it have expired. */
+  /**
+   * How long checks stay suspended after data loss or a clock jump, so that affected values can
+   * expire.
+   */
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** Undoes a fault. */

@@ -28,7 +28,7 @@ final class History {
   /** How long after a failed put the resulting invalidation may still remove the value. */
   private static final long LATE_REMOVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Further violations are counted but not listed. */
+  /** The maximum number of violations to list. Further ones are only counted. */
   private static final int VIOLATIONS_MAX = 50;
 
   private record Call(String worker, int key, long startNanos, long endNanos, long result) {}
@@ -57,7 +57,10 @@ final class History {
   private @Nullable Interval recoveryPeriod;
   private long cutoffNanos = Long.MAX_VALUE;
 
-  /** The periods in which servers may have lost acknowledged writes. The last may still be open. */
+  /**
+   * The periods in which servers may have lost acknowledged writes. An open period ends at
+   * Long.MAX_VALUE.
+   */
   private final List<Interval> dataLossPeriods = new ArrayList<>();
 
   /** The periods of data loss or clock jumps, in which values and leases may end unexpectedly. */
@@ -392,7 +395,8 @@ final class History {
       add(wait.withEvents(keyEvents(call.key, wait.atNanos())));
     }
     if (call.result > 0 && (!WorkerMessage.Reads.isLeased(call.result) || isServedInOutage(call))) {
-      // During an outage, callers share local loads, whose freshness is not guaranteed.
+      // Freshness is not guaranteed for a value loaded without a lease, or shared locally during an
+      // outage.
       counts.merge("callsNotJudged", 1L, Long::sum);
     } else if (call.result > 0) {
       recordRecoveryEvent(
@@ -537,7 +541,10 @@ final class History {
         .anyMatch(at -> from <= at && at <= to);
   }
 
-  /** The final register values, or {@link RegisterCheck#UNKNOWN} where they could not be read. */
+  /**
+   * The final values of the database counters, or {@link RegisterCheck#UNKNOWN} where they could
+   * not be read.
+   */
   interface FinalValues {
     long fenced(int register);
 

@@ -36,7 +36,7 @@ final class LoadCheck {
     final long startNanos;
     final boolean leased;
 
-    /** When the load ended, or {@link #NEVER} if its worker was killed first. */
+    /** When the load ended, or {@link #NEVER} if it is still running or its worker was killed. */
     long endNanos = NEVER;
 
     boolean failed;
@@ -146,7 +146,10 @@ final class LoadCheck {
     return new Outcome(checked, unleased, skipped, violations);
   }
 
-  /** Looks up whether a worker reported a cause for unleased loads during an interval. */
+  /**
+   * Looks up whether a worker reported a reason to load without a lease, such as a Redis failure,
+   * during an interval.
+   */
   @FunctionalInterface
   interface Causes {
     boolean existsBetween(String worker, long from, long to);

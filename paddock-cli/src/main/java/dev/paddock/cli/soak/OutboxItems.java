@@ -21,13 +21,16 @@ import java.util.concurrent.CompletableFuture;
 
 /** The outbox soak's table of versioned items, and its two caches of them. */
 final class OutboxItems {
-  /** Each round writes its own range of keys, so later writes cannot hide a stale value. */
+  /**
+   * The number of keys per round. Each round has its own range, so later writes cannot hide a stale
+   * value.
+   */
   static final int KEYS_PER_ROUND = 2_000;
 
-  /** Invalidated through the outbox. */
+  /** The cache that is invalidated through the outbox. */
   final Cache<Integer, String> outboxCache;
 
-  /** Invalidated by a plain call after the same commits. */
+  /** The cache that is invalidated directly after each commit, for comparison. */
   final Cache<Integer, String> controlCache;
 
   OutboxItems(Paddock paddock) {
@@ -73,7 +76,7 @@ final class OutboxItems {
     }
   }
 
-  /** Counts the cached values that are older than these versions. A failed read is an error. */
+  /** Counts the cached values that are older than these versions. Throws if a read fails. */
   static int countStale(Cache<Integer, String> cache, Map<Integer, Integer> versions) {
     List<CompletableFuture<Boolean>> reads = new ArrayList<>();
     versions.forEach(

@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import org.h2.jdbcx.JdbcConnectionPool;
 
 /**
- * Compares a cache behind the outbox with a control on the same commits. Each round kills a writer
- * between commit and invalidation; in the later ones Redis also loses writes.
+ * Compares a cache that is invalidated through the outbox with one that is invalidated directly.
+ * Each round kills a writer between its commit and its invalidation. In later rounds, Redis also
+ * loses writes.
  */
 final class OutboxSoak {
   private static final Duration DOWN_AFTER = Duration.ofSeconds(3);

@@ -92,7 +92,7 @@ final class OutboxWriter {
     if (instruction.stall()) {
       return false;
     }
-    // The control's cache replays a failed invalidation itself, as it does in any application.
+    // Ignore a failure: the cache retries the invalidation itself, as it would in an application.
     CompletableFuture<?> control =
         items.controlCache.invalidateAsync(key).handle((done, error) -> true);
     tx.afterCommit();

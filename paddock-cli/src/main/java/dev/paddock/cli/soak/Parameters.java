@@ -25,7 +25,7 @@ final class Parameters {
   static final int REGISTERS = 2;
   static final Duration LEASE = Duration.ofSeconds(2);
 
-  /** The Redlock's maximum lease duration, for which a restarted server may not vote. */
+  /** The Redlock's maximum lease duration. A restarted server may not vote for this long. */
   static final Duration LONGEST_LEASE = Duration.ofSeconds(3);
 
   /** The longest that a call may take, excluding stalls of its process. */
@@ -35,7 +35,6 @@ final class Parameters {
           .plus(COMMAND_TIMEOUT)
           .plus(/* scheduling */ Duration.ofMillis(500));
 
-  /** The interval between heartbeats, which detect stalls. */
   static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(20);
 
   private Parameters() {}

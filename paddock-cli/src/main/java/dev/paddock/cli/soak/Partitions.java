@@ -18,8 +18,16 @@ import java.nio.file.attribute.PosixFilePermissions;
  * affected too. Not thread-safe.
  */
 final class Partitions {
-  /* The soak test runs in its own network namespace, so its firewall rules cannot affect the host or outlive the run. All processes share the loopback address. The rules therefore identify a destination by its port, and a sender by its group ID, which each server derives from its PID. The first matching packet marks its connection, which is then blocked in both directions. */
+  /**
+   * Added to a server's PID to form its group ID.
+   *
+   * <p>The soak test runs in its own network namespace, so its firewall rules cannot affect the
+   * host or outlive the run. All processes share the loopback address. The rules therefore identify
+   * a destination by its port, and a sender by its group ID, which each server derives from its
+   * PID. The first matching packet marks its connection, which is then blocked in both directions.
+   */
   private static final long BASE_GROUP_ID = 100_000;
+
   private static final int CLUSTER_BUS_OFFSET = 10_000;
   private static final String NFT_TABLE = "inet soak";
 

@@ -13,8 +13,8 @@ import java.util.Map;
  * The result of a soak test. The components are JSON properties.
  *
  * @param again the command that repeats the run
- * @param bites whether the unfenced registers lost updates, which proves that the faults had an
- *     effect
+ * @param bites whether the database counters without fencing lost updates, which proves that the
+ *     faults had an effect
  */
 record Report(
     long seed,
@@ -51,7 +51,7 @@ record Report(
       List<String> remarks) {}
 
   /**
-   * The update counts of the fenced or the unfenced registers.
+   * The update counts of the database counters with fencing, or of those without.
    *
    * @param rejected updates that the fence refused
    * @param unknown updates during which the database failed

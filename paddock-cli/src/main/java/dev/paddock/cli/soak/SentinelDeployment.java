@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A primary with replicas and Sentinels. */
 final class SentinelDeployment implements Deployment {
-  /** Longer than any injected server pause, so that pauses do not trigger a failover. */
+  /**
+   * Sentinel's down-after-milliseconds: longer than any injected pause, so that pauses cause no
+   * failover.
+   */
   private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
 
   private final SentinelGroup group;

@@ -42,11 +42,15 @@ final class Soak implements AutoCloseable {
   private static final long POLL_MILLIS = 150;
   private static final long STOP_TIMEOUT_SECONDS = 30;
 
-  /** Enough time for a dead holder's lease to expire, for a few slow holders, and for retries. */
+  /**
+   * The length of the final fault-free period: enough for a dead holder's lease to expire, a few
+   * slow holders, and retries.
+   */
   private static final long RECOVERY_SECONDS = 10;
 
   /**
-   * How long before an unplanned failover is detected the old primary may have been losing writes.
+   * How far to backdate an unplanned failover, because the old primary may lose writes before it is
+   * detected.
    */
   private static final long FAILOVER_DETECTION_NANOS = TimeUnit.SECONDS.toNanos(8);
 

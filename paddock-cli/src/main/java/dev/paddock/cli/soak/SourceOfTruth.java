@@ -50,7 +50,6 @@ final class SourceOfTruth {
     return (long) LONG_VIEW.getAndAdd(bytes, key * Long.BYTES, 1L) + 2;
   }
 
-  /** Returns the number of loads started by all processes. */
   long loadCount() {
     long sum = 0;
     for (int key = 0; key < Parameters.KEYS; key++) {

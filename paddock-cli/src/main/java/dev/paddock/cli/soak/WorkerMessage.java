@@ -56,8 +56,8 @@ sealed interface WorkerMessage {
     static final long UNEXPECTED = -3;
 
     /**
-     * Encodes a source version, and whether its load held a lease, as a positive cache value. An
-     * unleased value is never stored, so it can only come from the reader's own process.
+     * Encodes a source version, and whether its load held a lease, as a positive cache value. The
+     * freshness check skips values that were loaded without a lease.
      */
     static long encode(long version, boolean leased) {
       return version * 2 + (leased ? 0 : 1);
@@ -95,11 +95,10 @@ sealed interface WorkerMessage {
    */
   record OutageServed(int key, long atNanos) implements WorkerMessage {}
 
-  /** A fill lease was lost. */
   record LeaseLost(int key, long atNanos) implements WorkerMessage {}
 
   /**
-   * An event that explains unleased loads, such as a store failure. These messages are
+   * An event that explains loads without a lease, such as a store failure. These messages are
    * rate-limited.
    */
   record Unprotected(long atNanos, String reason) implements WorkerMessage {}
@@ -127,7 +126,7 @@ sealed interface WorkerMessage {
   record Stalled(long from, long to) implements WorkerMessage {}
 
   /**
-   * The worker tried to update a register.
+   * The worker tried to increment a database counter.
    *
    * @param token the fencing token of its lease
    * @param value the value written

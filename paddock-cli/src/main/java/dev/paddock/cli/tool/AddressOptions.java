@@ -163,7 +163,7 @@ public final class AddressOptions {
 
   private @Nullable String promptedPassword;
 
-  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
+  @SuppressWarnings("SystemConsoleNull") // System.console() can be null.
   private @Nullable String password() {
     if (!askPassword) {
       return environment.get(PASSWORD_VARIABLE);

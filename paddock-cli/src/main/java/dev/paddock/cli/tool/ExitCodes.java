@@ -15,7 +15,7 @@ public final class ExitCodes {
   /** The command found a serious problem, such as two holders of one lease. */
   public static final int FAULT = 2;
 
-  /** Redis, or the majority of a Redlock, is unreachable. */
+  /** Redis, or the majority of a Redlock, is unreachable, timed out or returned an error. */
   public static final int UNREACHABLE = 3;
 
   /** An argument is invalid (EX_USAGE). */

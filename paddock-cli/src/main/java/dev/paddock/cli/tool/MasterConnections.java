@@ -45,7 +45,7 @@ public final class MasterConnections implements AutoCloseable {
     return made;
   }
 
-  /** Closes the connection to an unresponsive server, so that the next use reconnects. */
+  /** Closes the connection to a server, if there is one, so that the next use reconnects. */
   public void disconnect(RedisURI uri) {
     StatefulRedisConnection<byte[], byte[]> broken =
         connections.remove(LettuceServers.address(uri));

@@ -42,7 +42,7 @@ public final class Terminal {
   }
 
   /** Detects a terminal. Since Java 22, a console can exist without one. */
-  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
+  @SuppressWarnings("SystemConsoleNull") // System.console() can be null.
   private static boolean isTerminal() {
     Console console = System.console();
     if (console == null) {
@@ -94,7 +94,7 @@ public final class Terminal {
   }
 
   /** Asks a yes-or-no question. Returns null if there is no terminal. */
-  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
+  @SuppressWarnings("SystemConsoleNull") // System.console() can be null.
   public @Nullable Boolean confirm(String question) {
     Console console = interactive ? System.console() : null;
     if (console == null) {
