@@ -18,7 +18,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  * }</pre>
  *
  * <p>Without this, Paddock replaces the manager's writer by reflection, for which JDK 26 and later
- * print a warning. The manager that Spring Boot creates needs neither.
+ * print a warning. The manager that Spring Boot creates needs neither this wrapper nor reflection.
  */
 public final class AdoptableCacheWriter {
   private AdoptableCacheWriter() {}
@@ -26,7 +26,8 @@ public final class AdoptableCacheWriter {
   /**
    * Wraps a cache writer. If Paddock or adoption is switched off, the result only delegates.
    *
-   * @param writer the writer that is closest to Redis; put your own decorators around the result
+   * @param writer the innermost writer, which sends the Redis commands; put your own decorators
+   *     around the result
    * @return the writer to build the cache manager with
    */
   public static RedisCacheWriter of(RedisCacheWriter writer) {

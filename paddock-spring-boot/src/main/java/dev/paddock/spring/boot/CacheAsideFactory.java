@@ -22,9 +22,9 @@ import org.springframework.data.redis.core.RedisTemplate;
  * paddock.enabled=false}, a cache-aside sends only the template's plain commands.
  *
  * <p><b>Startup.</b> A bean that is still starting can use a cache-aside on any thread, and wait
- * for the result. Such calls have no spans. Listener beans may get their events only once all
- * singletons exist, and Paddock keeps the first 10,000 for them. Until then, Spring ignores caching
- * annotations, and {@code Cache.get(key, Callable)} on an adopted cache is unprotected.
+ * for the result. Such calls have no tracing spans. Listener beans may get their events only once
+ * all singletons exist, and Paddock keeps the first 10,000 for them. Until then, Spring ignores
+ * caching annotations, and {@code Cache.get(key, Callable)} on an adopted cache is unprotected.
  *
  * <p><b>Changing the server.</b> If you change the host, port or database of a running Lettuce or
  * Jedis factory, cache-asides and adopted caches log a warning and reset. No later caller shares an

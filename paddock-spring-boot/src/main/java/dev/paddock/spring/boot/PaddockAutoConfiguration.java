@@ -97,7 +97,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
       "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration",
       "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration"
     })
-// Late, so that a cache manager from another auto-configuration is adopted, not displaced.
+// Runs last, so that a cache manager from another auto-configuration is adopted, not replaced.
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass({RedisConnectionFactory.class, Paddock.class})
 @Conditional(PaddockAutoConfiguration.Enabled.class)
@@ -230,7 +230,7 @@ public final class PaddockAutoConfiguration {
       PaddockProperties properties,
       List<PaddockListener> listeners,
       List<PaddockCustomizer> customizers) {
-    // No shutdown hook is needed: Spring closes the engine before its connections.
+    // No shutdown hook is needed: Spring closes Paddock before it closes the Redis connections.
     Paddock.Builder builder =
         Paddock.newBuilder().closeOnShutdown(false).startWithoutStore(!properties.isRequireRedis());
 
@@ -300,7 +300,10 @@ public final class PaddockAutoConfiguration {
     };
   }
 
-  /** Reads {@code paddock.enabled} as a boolean, since a property condition misreads "off". */
+  /**
+   * Matches unless {@code paddock.enabled} is false. Unlike {@code @ConditionalOnProperty}, it
+   * accepts every spelling of a boolean, such as "on" and "off".
+   */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

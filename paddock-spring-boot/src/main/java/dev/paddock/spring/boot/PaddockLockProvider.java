@@ -115,7 +115,9 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     return left.isNegative() ? Duration.ZERO : TimedLease.capAtMax(left);
   }
 
-  /** The earliest and latest times at which a lock ends. */
+  /**
+   * The times until which a lock is held at least ({@code earliestEnd}) and at most ({@code end}).
+   */
   private record LockPeriod(Instant earliestEnd, Instant end) {
     static LockPeriod of(LockConfiguration configuration) {
       Duration atLeast = TimedLease.capAtMax(configuration.getLockAtLeastFor());

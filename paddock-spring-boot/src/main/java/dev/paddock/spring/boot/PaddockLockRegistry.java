@@ -126,7 +126,8 @@ public final class PaddockLockRegistry
   /**
    * Like {@link #renewLock(Object, Duration)}, with the registry's lease time.
    *
-   * @throws IllegalStateException if this thread does not hold the lock, or the store is down
+   * @throws IllegalStateException if this thread does not hold the lock or has lost it, or the
+   *     store is down
    */
   @Override
   public void renewLock(Object lockKey) {
@@ -137,14 +138,18 @@ public final class PaddockLockRegistry
    * Sets a new time to live for the current thread's lock, which may be shorter. A lock that is
    * renewed automatically stays renewed.
    *
-   * @throws IllegalStateException if this thread does not hold the lock, or the store is down
+   * @throws IllegalStateException if this thread does not hold the lock or has lost it, or the
+   *     store is down
    */
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
     lock(lockKey).renew(requireNonNull(ttl, "ttl"));
   }
 
-  /** Turns on renewal for locks with a time to live. It runs on Paddock's own timer. */
+  /**
+   * Turns on renewal for locks that are later taken with a time to live. The scheduler is ignored,
+   * because renewal runs on Paddock's own timer.
+   */
   @Override
   public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {
     renewsAll = true;

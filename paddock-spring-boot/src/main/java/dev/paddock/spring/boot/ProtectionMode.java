@@ -11,7 +11,7 @@ package dev.paddock.spring.boot;
  * @see PaddockSwitch
  */
 public enum ProtectionMode {
-  /** One caller in the fleet loads a missing key, and the others wait for its value. */
+  /** One caller across all instances loads a missing key, and the others wait for its value. */
   ON,
 
   /** Behaves like {@link #OFF}, but counts the loads that protection would have avoided. */

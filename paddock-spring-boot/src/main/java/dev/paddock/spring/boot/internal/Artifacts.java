@@ -11,7 +11,10 @@ public final class Artifacts {
 
   private Artifacts() {}
 
-  /** Returns whether only {@code paddock-spring-boot-adopt} has pulled in this module. */
+  /**
+   * Returns whether the application depends on {@code paddock-spring-boot-adopt}, but not on the
+   * starter that provides Paddock's own cache manager.
+   */
   public static boolean adoptsOnly(ClassLoader loader) {
     return loader.getResource(ADOPT_MARKER) != null && loader.getResource(MANAGER_MARKER) == null;
   }

@@ -13,8 +13,8 @@ import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Looks beans up without holding up the startup. While a bean starts, Spring may let no other
- * thread create one, and that bean may be waiting for a call on such a thread.
+ * Bean lookups that avoid deadlocks during startup. While a bean is initializing, Spring may block
+ * bean creation on other threads, and that bean may be waiting for one of those threads.
  */
 public final class Beans {
   private Beans() {}

@@ -73,7 +73,10 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /** Describes any writer method that Paddock does not know, and so could not intercept. */
+  /**
+   * Describes the first writer method that takes a key but is unknown to Paddock, which therefore
+   * could not intercept it.
+   */
   static Optional<String> unknownCommand(Class<?> writer) {
     Set<String> known =
         Set.of(

@@ -16,8 +16,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * Buffers an engine's events until its listener beans exist. The beans are not created eagerly,
- * because they or their meter registry may depend on the bean that is starting.
+ * Delivers cache or lock events to listener beans, and buffers them until those beans exist. The
+ * beans are not created eagerly, because they or their meter registry may depend on the bean that
+ * is starting.
  */
 public final class ListenerBeans<L> {
   private static final int MAX_EARLY_EVENTS = 10_000;
@@ -36,8 +37,8 @@ public final class ListenerBeans<L> {
   }
 
   /**
-   * Returns the listeners to register with an engine. Until the beans exist, that is the given
-   * relay, which must call {@link #emit}.
+   * Returns the listeners to register with a {@code Paddock} or {@code LeaseLock}. Until the beans
+   * exist, that is the given relay, which must call {@link #emit}.
    */
   public List<L> listenersOrRelay(L relay) {
     List<L> known = listeners;

@@ -24,7 +24,10 @@ public enum ResultKind {
   PUBLISHER,
   SUSPENDING,
 
-  /** A result that Spring reads and stores inconsistently, so Paddock does not protect it. */
+  /**
+   * An asynchronous result that Paddock does not protect, because Spring does not cache its value,
+   * or does so inconsistently.
+   */
   UNSUPPORTED;
 
   private static final Map<Method, ResultKind> BY_METHOD = new ConcurrentReferenceHashMap<>();

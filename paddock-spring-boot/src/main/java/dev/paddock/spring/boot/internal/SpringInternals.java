@@ -32,8 +32,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Holds all reflective access to private members of Spring and of the application's cache classes.
- * If a member is missing, it logs one warning that names the consequence.
+ * Uses reflection to access private members of Spring and of the application's cache classes. If a
+ * member is missing, it logs one warning that names the consequence.
  */
 public final class SpringInternals {
   public static final String DEFAULT_WRITER =
@@ -106,7 +106,7 @@ public final class SpringInternals {
         .toList();
   }
 
-  /** Describes the instance fields of a class and its superclasses. */
+  /** Returns the accessible instance fields of a class and its superclasses. */
   public static List<? extends Member> fields(Class<?> type) {
     return ACCESSIBLE_FIELDS.get(type);
   }
@@ -161,7 +161,10 @@ public final class SpringInternals {
     return own == null ? CacheStatisticsCollector.none() : own;
   }
 
-  /** Returns the batch size with which a writer's clear scans, or 0 if it uses KEYS. */
+  /**
+   * Returns the SCAN batch size for clearing a writer's caches, or 0 if the writer uses KEYS. Falls
+   * back to a default if the writer's strategy is unknown.
+   */
   public static int scanBatchSize(RedisCacheWriter writer) {
     BatchStrategy strategy = batchStrategy(writer);
     if (BatchStrategies.keys().equals(strategy)) {

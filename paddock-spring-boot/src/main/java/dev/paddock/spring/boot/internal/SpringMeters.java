@@ -12,7 +12,10 @@ import dev.paddock.micrometer.PaddockMetrics;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Registers the gauges of engines and outboxes, if {@code paddock-micrometer} is in use. */
+/**
+ * Registers the gauges of {@link Paddock} instances and outboxes, if {@code paddock-micrometer} is
+ * in use.
+ */
 public final class SpringMeters {
   private static final String METRICS = "dev.paddock.micrometer.PaddockMetrics";
 

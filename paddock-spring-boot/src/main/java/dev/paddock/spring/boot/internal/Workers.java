@@ -41,13 +41,16 @@ public final class Workers {
     return pool;
   }
 
-  /** Returns whether this thread is an event loop of Reactor or Netty. */
+  /** Returns whether this is a Netty thread, or a thread that Reactor marks as non-blocking. */
   static boolean onEventLoop() {
     return (HAS_REACTOR && Schedulers.isInNonBlockingThread())
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
-  /** Waits for a task and ignores its outcome. Returns immediately on an event loop. */
+  /**
+   * Waits for a task up to the limit, and ignores its outcome. Returns immediately on a thread that
+   * must not block.
+   */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
     if (!task.isDone() && !onEventLoop()) {
       task.handle((value, failure) -> true)

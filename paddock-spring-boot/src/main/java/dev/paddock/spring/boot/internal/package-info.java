@@ -6,9 +6,10 @@
  * Utilities for all parts of the Spring integration. Nothing below this package is API.
  *
  * <ul>
- *   <li>{@code SpringInternals} has all access to Spring's private members, and {@code
- *       Capabilities} says what this Spring version supports.
- *   <li>{@code Beans} and {@code ListenerBeans} keep calls from waiting for the startup.
+ *   <li>{@code SpringInternals} accesses Spring's private members, and {@code Capabilities} says
+ *       what this Spring version supports.
+ *   <li>{@code Beans} and {@code ListenerBeans} let calls during startup run without creating
+ *       beans.
  * </ul>
  */
 @NullMarked

@@ -66,7 +66,10 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
-  /** Finds the named caches, preferring managers that have one, since others would create it. */
+  /**
+   * Returns the caches with this name from the Redis managers that already have one. If none does,
+   * asks all Redis managers, which may create it.
+   */
   private List<Cache> caches() {
     List<CacheManager> onRedis =
         Beans.existing(beans, CacheManager.class).stream()

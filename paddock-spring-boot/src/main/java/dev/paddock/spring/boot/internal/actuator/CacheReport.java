@@ -42,7 +42,10 @@ record CacheReport(
         .sum();
   }
 
-  /** Returns the remarks on this cache by their JSON field. */
+  /**
+   * Returns the notes on unprotected loads and on deletes by other clients, keyed by JSON field
+   * name.
+   */
   Map<String, String> notes() {
     Map<String, String> notes = new LinkedHashMap<>();
     if (unprotectedLoads() > 0) {

@@ -62,7 +62,8 @@ import org.springframework.lang.Nullable;
  */
 @WebEndpoint(id = "paddock")
 @SuppressWarnings(
-    "deprecation") // Spring Boot 3.5 knows no other annotation of optional parameters.
+    "deprecation") // Spring Boot 3.5 recognizes optional parameters only by Spring's deprecated
+                   // @Nullable.
 public final class PaddockEndpoint {
   private static final int HOT_KEYS = 10;
   private static final int FORBIDDEN = 403;
@@ -89,7 +90,7 @@ public final class PaddockEndpoint {
             .anyMatch("paddock"::equalsIgnoreCase);
   }
 
-  /** Describes the store, the leases of the process, and all caches. */
+  /** Describes the store, held locks, caches, outboxes, load limits and protected methods. */
   @ReadOperation
   public Map<String, Object> all() {
     PaddockState state = PaddockHealth.combinedState(Protection.engines(beans));
@@ -143,7 +144,10 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Switches one cache. An unknown name gets 404, so that a typo does not look like a switch. */
+  /**
+   * Switches the protection of one cache. An unknown name gets 404, so that a typo does not look
+   * like a success.
+   */
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchOne(
       @Selector String cache, String protection) {
@@ -169,7 +173,10 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Returns the mode of a cache that an annotation names, even before its first use. */
+  /**
+   * Returns a cache's kind, such as "adopted" or "native", or null if it is unknown. Caches that
+   * annotations name are known before their first use.
+   */
   private @Nullable Object declaredMode(String cache) {
     return beans.getBean(Protection.class).summary().describe().get("caches")
             instanceof Map<?, ?> modes

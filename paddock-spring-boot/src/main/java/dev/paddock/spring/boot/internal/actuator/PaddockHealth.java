@@ -27,7 +27,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
  * overall status. Only a closed Paddock, whose caches throw, is out of service.
  *
  * @param status {@code UP}, {@code DEGRADED} or {@code OUT_OF_SERVICE}
- * @param details numbers and fixed reasons; never an address, a key or an error message
+ * @param details numbers, names and fixed reasons; never an address, a key or an error message
  */
 public record PaddockHealth(String status, Map<String, Object> details) {
   public static final String UP = "UP";
@@ -93,7 +93,10 @@ public record PaddockHealth(String status, Map<String, Object> details) {
     return new PaddockHealth(health.status.equals(UP) ? DEGRADED : health.status, details);
   }
 
-  /** Adds up the counts of several engines, and takes the worst of everything else. */
+  /**
+   * Merges the states of several Paddock instances. Counts are added up, and every other field
+   * takes the worst value.
+   */
   static PaddockState combinedState(List<Paddock> engines) {
     return combined(engines.stream().map(Paddock::state).toList());
   }

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Tells expiries from evictions by the time between the loads of a hot key. A key that is loaded
- * again within its TTL was evicted or cleared, whichever process or client has done that.
+ * Distinguishes expiries from evictions by the time between the loads of a hot key. A key that is
+ * loaded again within its TTL was evicted or cleared, whichever process or client has done that.
  */
 final class Reloads {
   private static final int MAX_KEYS = 10_000;
@@ -50,7 +50,10 @@ final class Reloads {
 
   private final LongSupplier clock;
 
-  /** The keys that have had a waiter. Racing updates come from one load, so either may win. */
+  /**
+   * The history of each key that has had a waiter. Concurrent updates describe the same load, so
+   * losing one is harmless.
+   */
   private final LruMap<Id, History> keys = new LruMap<>(MAX_KEYS);
 
   Reloads(LongSupplier clock) {

@@ -8,7 +8,10 @@ import dev.paddock.HotKeys;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Registers the report's listeners. Imported only if needed, as they cost an event per call. */
+/**
+ * Registers the listeners that feed the cache report. It is imported only if the report is used,
+ * because listeners add an event to every cache call.
+ */
 public final class ReportListeners {
   @Bean
   @ConditionalOnMissingBean

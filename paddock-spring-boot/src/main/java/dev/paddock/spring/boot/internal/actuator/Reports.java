@@ -56,7 +56,10 @@ final class Reports {
     return reports.all(reports.modes.renames()::reportedName);
   }
 
-  /** Returns the report for a listed name or a renamed cache's actual name, or null. */
+  /**
+   * Returns one cache's report, or null. It accepts a name from the full report, or the name that a
+   * manager derives from it, such as a tenant's.
+   */
   static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
     CacheReport listed = of(beans).get(name);
     return listed != null ? listed : new Reports(beans).all(UnaryOperator.identity()).get(name);
@@ -102,7 +105,10 @@ final class Reports {
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
-  /** Reports on an adopted cache, adding up the counts of all its engines. */
+  /**
+   * Reports on an adopted cache, a coordinated cache or a cache-aside, adding up the counts across
+   * its connection factories and derived names.
+   */
   private CacheReport adoptedReport(
       String name, List<Adopted> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<Part> parts =

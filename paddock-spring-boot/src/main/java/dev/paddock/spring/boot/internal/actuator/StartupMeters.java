@@ -19,8 +19,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
- * Registers the meters of the caches that are known at startup. Prometheus sees no increase in a
- * counter that first appears with its first count. Other caches get meters at their first event.
+ * Registers the meters of the caches that are known at startup. Otherwise Prometheus would miss
+ * each counter's first increase, because it never saw the zero. Other caches get meters at their
+ * first event.
  */
 public final class StartupMeters implements ApplicationListener<ContextRefreshedEvent> {
   private final ConfigurableApplicationContext context;

@@ -2,7 +2,9 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** The health indicator, the actuator endpoint, and the report that it shares with the log. */
+/**
+ * The health indicator, the actuator endpoint, and the cache report for the endpoint and the log.
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.actuator;
 

@@ -22,7 +22,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 /**
  * Intercepts the application's {@link RedisCacheWriter}, and passes its calls to {@link
  * WriterCalls}. It is a proxy because the interface's methods differ between Spring Data Redis 3
- * and 4. Until it is attached to an engine, it changes nothing.
+ * and 4. Until {@link #attach} is called, it only delegates.
  */
 public final class AdoptedWriter implements MethodInterceptor {
   private final RedisCacheWriter target;
@@ -69,8 +69,8 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   /**
-   * Returns whether an adopted writer protects a cache. It does not if the cache's settings are
-   * invalid.
+   * Returns whether a writer is adopted and handles this cache, even if protection is currently
+   * switched off. Returns false for a cache that could not be opened, as with invalid settings.
    */
   public static boolean protects(RedisCacheWriter writer, String cache) {
     AdoptedWriter own = of(writer);
@@ -78,7 +78,10 @@ public final class AdoptedWriter implements MethodInterceptor {
     return known != null && known.cache(cache) != null;
   }
 
-  /** Returns whether a writer is adopted, and the protection of one of its caches is off. */
+  /**
+   * Returns whether a writer is adopted, and the given cache's protection is {@code off} or {@code
+   * observe}.
+   */
   public static boolean bypasses(@Nullable Object writer, String cache) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;
@@ -111,7 +114,10 @@ public final class AdoptedWriter implements MethodInterceptor {
     return target;
   }
 
-  /** Attaches this proxy to an engine. If that engine closes, the supplier provides a new one. */
+  /**
+   * Starts routing this proxy's calls to {@code first}. If its store is closed, {@code again}
+   * supplies a replacement.
+   */
   void attach(WriterCalls first, Supplier<@Nullable WriterCalls> again) {
     binder = again;
     binding = first;

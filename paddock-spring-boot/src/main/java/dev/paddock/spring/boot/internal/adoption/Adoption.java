@@ -100,7 +100,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Adopts everything behind a cache manager, resolver or cache. */
+  /** Adopts the Redis cache writers that are reachable from a cache manager, resolver or cache. */
   public void adopt(@Nullable Object root) {
     if (!AdoptedOptions.adoptsAny(properties)) {
       return;
@@ -201,7 +201,10 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Binds a writer to a new engine, or returns null if none can be opened now. */
+  /**
+   * Binds a writer whose store was closed to a new store, or returns null if none can be opened
+   * now.
+   */
   private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = existingStore(factory);
@@ -226,7 +229,10 @@ public final class Adoption implements AutoCloseable {
             () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
   }
 
-  /** Keeps stores from piling up in an application that rebuilds its factory at runtime. */
+  /**
+   * Closes the stores of stopped connection factories, unless the outbox uses them. Otherwise
+   * stores would pile up in an application that rebuilds its factory at runtime.
+   */
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
@@ -239,8 +245,8 @@ public final class Adoption implements AutoCloseable {
 
   /**
    * Returns a factory's store, if it has one. Loads and replays must not pass from one database to
-   * another, so repointing a factory closes its store. An application may do that for every
-   * request, so at most one store per minute is replaced.
+   * another, so changing a factory's server or database closes its store. An application may do
+   * that for every request, so at most one store per minute is replaced.
    */
   private @Nullable AdoptedStore existingStore(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);
@@ -282,7 +288,10 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  /** Opens a store, or returns null after losing a race with another thread. */
+  /**
+   * Opens a store. Returns null if another thread has meanwhile opened it, closed this object, or
+   * called {@link #forEveryStore}.
+   */
   private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
     var observer = onOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);

@@ -15,7 +15,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Gives the cache manager that Spring Boot builds an adoptable writer, so that no final field has
- * to be set. The customizer's interface is in another package in each major version.
+ * to be set. It imports a different configuration for Spring Boot 3 and 4, because the customizer
+ * interface has moved.
  */
 public final class BootManagers implements ImportSelector {
   private static final String BOOT_4 = "org.springframework.boot.cache.autoconfigure";

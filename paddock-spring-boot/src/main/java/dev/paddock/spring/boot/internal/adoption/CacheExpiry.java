@@ -33,8 +33,8 @@ public final class CacheExpiry {
   private CacheExpiry() {}
 
   /**
-   * Returns the TTL with which a cache would store a value now; null if it is not known or has
-   * none.
+   * Returns the TTL with which a cache would store a value now. Returns null if the TTL is unknown,
+   * or the cache uses time-to-idle.
    */
   public static @Nullable Duration of(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
@@ -50,7 +50,10 @@ public final class CacheExpiry {
     }
   }
 
-  /** Returns the Redis cache of that name behind any decorators, or null. */
+  /**
+   * Returns the cache itself if it is a {@code RedisCache}, or else the one with this name behind
+   * its decorators, or null.
+   */
   static @Nullable RedisCache redisCacheBehind(@Nullable Cache cache, String name) {
     return cache instanceof RedisCache plain
         ? plain
@@ -127,7 +130,10 @@ public final class CacheExpiry {
    */
   public record ConfiguredExpiry(@Nullable Duration timeToLive, boolean mayRefresh) {}
 
-  /** Describes the Redis caches that the managers have created, by their names in the report. */
+  /**
+   * Returns the configured expiry of each Redis cache that the managers have created, keyed by its
+   * name in the report.
+   */
   public static Map<String, ConfiguredExpiry> configuredExpiries(
       List<?> managers, UnaryOperator<String> names) {
     Map<String, ConfiguredExpiry> all = new HashMap<>();

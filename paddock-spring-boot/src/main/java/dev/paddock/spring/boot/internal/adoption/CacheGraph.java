@@ -36,7 +36,7 @@ public final class CacheGraph {
   private final Set<Object> nodes = Collections.newSetFromMap(new IdentityHashMap<>());
   private final List<WriterField> writerFields = new ArrayList<>();
 
-  /** A replaceable reference to the writer that is closest to Redis. */
+  /** A field that holds the innermost cache writer, or Paddock's proxy for it. */
   public record WriterField(SpringInternals.Reference field, RedisCacheWriter writer) {}
 
   public CacheGraph(@Nullable Object root) {
@@ -52,7 +52,8 @@ public final class CacheGraph {
   }
 
   /**
-   * Returns whether a proxy, such as a scoped bean's, leads to objects that only a call can reach.
+   * Returns whether the graph has a proxied manager or cache whose target is known only during a
+   * call, such as a scoped bean.
    */
   public boolean isIncomplete() {
     return nodes.stream()
@@ -117,9 +118,9 @@ public final class CacheGraph {
   }
 
   /**
-   * Returns the caches, managers and writers in an array or JDK collection. Other collections may
-   * be remote, and are skipped. It stops at the first unrelated element, so that it never iterates
-   * over cached data.
+   * Returns the caches, managers, resolvers and writers in an array, JDK collection or JDK map.
+   * Other collections may be remote, and are skipped. It stops at the first unrelated element, so
+   * that it never iterates over cached data.
    */
   private static List<?> elements(Object container) {
     Collection<?> elements = List.of();

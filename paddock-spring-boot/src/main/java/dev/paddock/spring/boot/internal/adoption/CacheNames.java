@@ -65,8 +65,8 @@ public final class CacheNames {
   }
 
   /**
-   * Returns the name of the Redis cache behind a decorator. If it reaches several, as through its
-   * manager, returns the decorator's own name.
+   * Returns the name of the only Redis cache behind a decorator, or the decorator's own name if
+   * there are none or several.
    */
   private static String nameBehind(Cache decorator) {
     var names = new CacheGraph(decorator).all(RedisCache.class).map(Cache::getName).toList();

@@ -14,7 +14,10 @@ import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
-/** Replaces Spring's cache interceptor. An application's own subclass of it stays. */
+/**
+ * Replaces Spring's cache interceptor with a {@link ProtectingCacheInterceptor}. An application's
+ * own subclass is not replaced.
+ */
 public final class CacheInterceptorProcessor implements BeanPostProcessor, PriorityOrdered {
   private final BeanFactory beans;
 

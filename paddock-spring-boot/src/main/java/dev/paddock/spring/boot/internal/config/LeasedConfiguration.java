@@ -51,7 +51,10 @@ public final class LeasedConfiguration {
     return advisor;
   }
 
-  /** Connects at startup, because the first call may run on an event loop or in an outage. */
+  /**
+   * Connects the lock at startup if there are {@code @Leased} methods, because their first call may
+   * run on an event loop or during an outage.
+   */
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static SmartInitializingSingleton paddockLeasedStart(

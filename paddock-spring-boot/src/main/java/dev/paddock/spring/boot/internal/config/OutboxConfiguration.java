@@ -26,7 +26,10 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 public final class OutboxConfiguration {
   OutboxConfiguration() {}
 
-  /** Reads the property as a boolean, because a property condition would misread "off". */
+  /**
+   * Matches if the outbox is enabled and this Spring version supports it. Unlike
+   * {@code @ConditionalOnProperty}, it accepts every spelling of a boolean, such as "on" and "off".
+   */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

@@ -72,7 +72,7 @@ public final class OwnManagerConfiguration {
             beans.getBeanNamesForType(EnablingConfiguration.class, true, false).length > 0);
   }
 
-  /** Switches caching on where the application does not. */
+  /** Applies {@code @EnableCaching} if the application has not. */
   @ConditionalOnMissingBean(
       name = {
         "org.springframework.cache.config.internalCacheAdvisor",
@@ -101,7 +101,10 @@ public final class OwnManagerConfiguration {
     }
   }
 
-  /** Puts a {@link RecordingCacheOperationSource} in front of Spring's own. */
+  /**
+   * Wraps each cache operation source in a {@link RecordingCacheOperationSource}, and an
+   * application's own cache interceptor in {@link SubscriberContexts}.
+   */
   static final class CacheOperationSourceProcessor implements BeanPostProcessor, PriorityOrdered {
     private final Supplier<CacheMethods> methods;
 

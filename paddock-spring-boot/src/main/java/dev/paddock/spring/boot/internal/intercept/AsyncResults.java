@@ -39,7 +39,7 @@ final class AsyncResults {
   /** How many nested calls may complete on one stack before the rest move to another thread. */
   private static final int MAX_COMPLETION_DEPTH = 24;
 
-  /** How many results this thread is completing. */
+  /** The number of nested future completions on this thread's stack. */
   private static final CallLocal<Integer> COMPLETION_DEPTH = new CallLocal<>();
 
   private final CacheOperationInvoker invoker;

@@ -27,7 +27,9 @@ import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.util.ClassUtils;
 
-/** Decides whether a cache is protected, without creating it. */
+/**
+ * Decides whether and how a cache or a cacheable method is protected, without creating the cache.
+ */
 record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
   /** Classifies the cache that a manager or resolver will return for a name. */
   Verdict classifyByName(@Nullable Object source, String name) {
@@ -139,7 +141,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
                       + "=true, and otherwise set it to false"),
           !declined);
     }
-    // These verdicts need no warning, because Adoption has already logged the cause.
+    // These verdicts need no warning, because the failure was logged when it happened.
     for (CacheGraph.WriterField field : graph.writerFields()) {
       if (AdoptedWriter.isAdopted(field.writer())) {
         return name.isEmpty() || AdoptedWriter.protects(field.writer(), name)
@@ -155,7 +157,8 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
   }
 
   /**
-   * Guesses whether a manager creates non-Redis caches on demand, from its having no caches yet.
+   * Guesses whether a manager creates non-Redis caches on demand: it is not on Redis, and has no
+   * caches yet.
    */
   private static boolean createsOtherCaches(CacheManager manager) {
     return !(manager instanceof NoOpCacheManager)

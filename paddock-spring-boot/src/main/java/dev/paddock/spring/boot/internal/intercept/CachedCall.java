@@ -145,7 +145,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return method;
   }
 
-  /** Describes the caller. Call it first on the caller's thread, whose trace it captures. */
+  /**
+   * Returns the description of the caller. The first call must be on the caller's thread, because
+   * it captures the tracing context.
+   */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -165,7 +168,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** Returns whether Paddock handles an operation, so that Spring must skip its read and put. */
+  /**
+   * Makes an operation the current one, and returns whether Spring must skip its read and put
+   * because Paddock handles them.
+   */
   boolean takesOver(Operation operation, @Nullable Object result) {
     current = operation;
     if (operation.isSync() && isProtected()) {
@@ -225,7 +231,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         : found;
   }
 
-  /** Runs a cache's own lookup and load of a {@code sync} method, while its protection is off. */
+  /**
+   * Runs the cache's own lookup and load for a {@code sync} method, while protection is {@code off}
+   * or {@code observe}.
+   */
   <T extends @Nullable Object> T getOrLoadUnprotected(
       Cache cache, Object key, Supplier<T> getOrLoad) {
     WriterRead atWriter = new WriterRead(cache, key);
@@ -233,7 +242,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return atWriter.observe(getOrLoad);
   }
 
-  /** Returns whether a lookup has reached a cache whose protection is off. */
+  /**
+   * Returns whether a lookup has reached an adopted cache whose protection is {@code off} or {@code
+   * observe}.
+   */
   private boolean isBypassed() {
     return reads.stream().anyMatch(read -> read.observed.isBypassed());
   }
@@ -275,8 +287,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /**
-   * Reads a foreign cache. After a failed read, the caller does not wait for another's load,
-   * because it could not read that value either.
+   * Reads a {@link ForeignCache}, and on a miss adds it to the targets of the load. After a failed
+   * read, the caller does not wait for another's load, because it could not read that value either.
    */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
     Bypass bypass = foreign.bypass();
@@ -304,8 +316,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /**
-   * Serves a {@code sync} method on a foreign cache. Callers wait outside the cache's own {@code
-   * get(key, Callable)}, which may hold a lock.
+   * Serves a {@code sync} method on a {@link ForeignCache}. Callers wait outside the cache's own
+   * {@code get(key, Callable)}, which may hold a lock.
    */
   @SuppressWarnings("unchecked") // The cache holds the method's results.
   <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> ownGet) {
@@ -465,7 +477,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** Reports a miss to the protection summary. The cache is null if the miss was protected. */
+  /**
+   * Reports a miss to the {@link ProtectionSummary}, unless protection is switched off. The cache
+   * is null if the miss was protected.
+   */
   void reportMiss(@Nullable Cache unprotected) {
     if (!isBypassed()) {
       interceptor

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
 
-/** Lets the outbox follow the calls of annotated methods. */
+/**
+ * Wraps the calls of methods with caching annotations, so that the outbox can record their writes.
+ */
 public interface CallObserver {
   @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
 

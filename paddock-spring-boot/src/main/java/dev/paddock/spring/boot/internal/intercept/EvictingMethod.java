@@ -16,9 +16,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs a method that has {@code beforeInvocation} evictions, and revokes their leases again when
- * its result is complete. A load that began in between may have read the row before the method
- * changed it.
+ * Runs a method that has {@code beforeInvocation} evictions, and revokes the evicted keys' leases
+ * again when its result is complete. A load that began in between may have read the row before the
+ * method changed it.
  */
 record EvictingMethod(Method method, CommitRevocations evictions) {
   private static final boolean HAS_REACTOR =

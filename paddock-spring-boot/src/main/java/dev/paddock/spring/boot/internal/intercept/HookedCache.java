@@ -12,7 +12,8 @@ import org.springframework.cache.Cache;
 
 /**
  * Passes {@code sync} and asynchronous lookups to the interceptor. Before Spring Framework 6.2,
- * Spring makes them on the cache directly. Also tells the interceptor which puts are updates.
+ * Spring makes them on the cache directly. On every version, it also marks the caches of a {@code
+ * CachePut} operation, so that the interceptor recognizes its puts.
  *
  * @param updating the call whose {@code CachePut} operation has this cache, if any
  */

@@ -42,7 +42,9 @@ import org.springframework.cache.CacheManager;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ObjectUtils;
 
-/** Warns of cache properties that have no effect, or name no cache. */
+/**
+ * Warns of cache properties that have no effect, conflict with each other, or name no known cache.
+ */
 final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";

@@ -67,7 +67,10 @@ final class MethodLoad {
     this.context = context;
   }
 
-  /** Completes when nobody wants the result any longer. */
+  /**
+   * Returns a future that completes when the caller has cancelled, and the load should stop. See
+   * {@link #cancel}.
+   */
   CompletableFuture<Boolean> cancelled() {
     return cancelled;
   }
@@ -82,7 +85,7 @@ final class MethodLoad {
    * Handles the caller's cancellation. The load continues while others wait for it, unless it runs
    * in the caller's transaction.
    */
-  @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+  @SuppressWarnings("FutureReturnValueIgnored") // The futures from whenNoWaiters never fail.
   void cancel() {
     List<CompletableFuture<?>> unawaited = new ArrayList<>();
     Executor executor = Runnable::run;
@@ -183,7 +186,7 @@ final class MethodLoad {
   }
 
   private CompletableFuture<@Nullable Object> afterWaiting(@Nullable Object value) {
-    // The load is also how an asynchronous method reads a native cache, so this may be a hit.
+    // Asynchronous methods read Paddock's own caches through the load, so this may be a plain hit.
     if (targets.stream().anyMatch(target -> target.entry instanceof NativeEntry)
         || !fillLocalCaches(value)) {
       return completedFuture(value);
@@ -253,8 +256,8 @@ final class MethodLoad {
   }
 
   /**
-   * Returns whether any fill was rejected. It waits for the outcome only if the method has
-   * unprotected caches, which must then be evicted.
+   * Returns whether a protected cache refused to store the result, as after an eviction. It checks
+   * only if the method also has unprotected caches, from which the result must then be evicted.
    */
   private CompletableFuture<Boolean> wasAnyFillRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);

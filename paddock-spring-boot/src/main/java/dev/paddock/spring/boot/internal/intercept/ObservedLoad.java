@@ -57,7 +57,10 @@ final class ObservedLoad {
     }
   }
 
-  /** Runs the method, and counts it until its result is complete. */
+  /**
+   * Runs the method and counts it as a load. For a future, Mono or Flux, the load lasts until that
+   * result completes. For a suspend function, it ends immediately.
+   */
   @Nullable Object run(CacheOperationInvoker method, ResultKind kind) {
     methodRan = true;
     Runnable end = start();

@@ -39,9 +39,9 @@ import org.springframework.cache.interceptor.CacheableOperation;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
- * Spring's cache interceptor, with one change: when all lookups miss, the method and its puts run
- * as one load in the fleet. Spring still evaluates keys, conditions and {@code unless}, resolves
- * caches, evicts, and calls the error handler.
+ * Adds stampede protection to Spring's cache interceptor: when all lookups miss, one caller across
+ * all instances runs the method and its puts. Spring still evaluates keys, conditions and {@code
+ * unless}, resolves caches, evicts, and calls the error handler.
  */
 public final class ProtectingCacheInterceptor extends CacheInterceptor {
   private static final long serialVersionUID = 1;
@@ -97,7 +97,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       Object target,
       Class<?> targetClass) {
     CacheOperationMetadata metadata = getCacheOperationMetadata(operation, method, targetClass);
-    // The interceptor sees its own writes, so it needs no proxies around foreign caches.
+    // Resolve coordinated caches without their proxies: this interceptor revokes the leases for its
+    // writes itself.
     Operation context =
         protection().foreign().isOn()
             ? ForeignCaches.withoutInterception(
@@ -332,7 +333,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
   }
 
-  /** Runs a write, first revoking the leases of a foreign cache. Other caches revoke their own. */
+  /**
+   * Runs a write. For a {@link ForeignCache}, it first revokes the leases of loads in progress.
+   * Adopted caches and Paddock's own do that themselves.
+   */
   private void revokeAndWrite(Cache cache, @Nullable Object key, Runnable write) {
     ForeignCache foreign = protection().foreign().find(cache);
     if (foreign == null) {
@@ -432,7 +436,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return copies.get();
     }
 
-    /** Returns false for an operation that Paddock has taken over, so that Spring skips it. */
+    /**
+     * Evaluates the condition, but returns false if Paddock has taken the operation over, so that
+     * Spring skips it.
+     */
     @Override
     public boolean isConditionPassing(@Nullable Object result) {
       if (!isCacheable()) {
@@ -449,7 +456,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return getOperation() instanceof CacheableOperation cacheable && cacheable.isSync();
     }
 
-    /** Returns whether this is a {@code CachePut} that makes the method run even on a hit. */
+    /** Returns whether this is a {@code CachePut} that may make the method run even on a hit. */
     boolean forcesInvocation() {
       return getOperation() instanceof CachePutOperation put
           && (put.getCondition().contains("#result") || super.isConditionPassing(null));

@@ -84,7 +84,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
 
   /**
    * Tries to create the customizer beans now. Returns true if that worked, so that calls during
-   * startup can open an engine without creating a bean.
+   * startup can build a {@link Paddock} without creating a bean.
    */
   public boolean prepareStartupCalls() {
     return Beans.tryCreateEagerly(customizers);
@@ -130,7 +130,10 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     adoption.close();
   }
 
-  /** Returns the engines in use: the Paddock bean, and one per adopted connection factory. */
+  /**
+   * Returns the {@link Paddock} instances in use: the existing beans, and one per adopted
+   * connection factory.
+   */
   public static List<Paddock> engines(ConfigurableListableBeanFactory beans) {
     return Stream.concat(
             Beans.existing(beans, Paddock.class).stream(),
@@ -167,12 +170,15 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     return TaskDecorators.capture(decorator.get().orElse(null));
   }
 
-  /** Starts the trace of a call that this thread is making. Calls during startup have none. */
+  /** Captures the calling thread's tracing context. Calls during startup are not traced. */
   public CallTrace captureTrace() {
     return traces.get();
   }
 
-  /** Adopts a cache, or declares its value type, in case the cache was unknown at startup. */
+  /**
+   * Prepares a cache that may have been unknown at startup. It adopts an application's cache, or
+   * declares the method's value type to one of Paddock's own.
+   */
   void prepare(Cache cache, CacheOperation operation, Method method, Class<?> target) {
     Object backend = nativeCache(cache);
     if (!(backend instanceof dev.paddock.Cache)) {
@@ -201,7 +207,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     try {
       return cache.getNativeCache();
     } catch (RuntimeException e) {
-      // Spring never calls this method, so custom caches may not implement it.
+      // Spring's interceptor never calls getNativeCache, so a custom cache may throw from it.
       return null;
     }
   }

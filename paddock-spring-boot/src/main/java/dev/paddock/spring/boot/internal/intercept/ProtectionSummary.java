@@ -52,7 +52,10 @@ import org.springframework.data.repository.Repository;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Lists the caches, their modes and the cacheable methods, for the log and the actuator. */
+/**
+ * Tracks which caches and cacheable methods are protected, and why the others are not, for the log
+ * and the actuator.
+ */
 public final class ProtectionSummary {
   private static final Log log = Logs.of(ProtectionSummary.class);
 
@@ -161,7 +164,7 @@ public final class ProtectionSummary {
         : "To see the report, set paddock.report-interval=10m, or expose /actuator/paddock.";
   }
 
-  /** Returns whether a method has an observed cache and no protected one. */
+  /** Returns whether a method has a cache in observe mode, and none that is known to protect it. */
   private boolean isObserved(String method) {
     Verdict verdict = requireNonNull(methods.get(method));
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
@@ -317,7 +320,7 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Corrects the startup verdict when a method first misses.
+   * Updates a method's protection status, which was predicted at startup, on its first miss.
    *
    * @param unprotected the cache of an unprotected miss, or null if the miss was protected
    */
@@ -338,8 +341,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Like {@link #methodsWithMiss}, but skips a protected cache, whose unprotected miss may be due
-   * to an outage.
+   * Like {@link #recordMiss}, but ignores a cache that is normally protected, because an outage may
+   * have caused its unprotected miss.
    */
   void recordMissIfUnadopted(Method method, Object target, Cache cache) {
     if (!methodsWithMiss.containsKey(new MethodClassKey(method, target.getClass()))
@@ -375,7 +378,10 @@ public final class ProtectionSummary {
     return reasons;
   }
 
-  /** Returns a method's cache names, or "" (for the default mode) if a resolver chooses them. */
+  /**
+   * Returns a method's cache names. If it names none and Paddock's own caches are not in use,
+   * returns "", which selects the default protection mode.
+   */
   private Set<String> cachesOf(String method) {
     Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
     return names.isEmpty() && !caches.containsValue(Verdict.NATIVE) ? Set.of("") : names;

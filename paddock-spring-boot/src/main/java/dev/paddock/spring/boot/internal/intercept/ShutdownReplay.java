@@ -22,8 +22,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Releases fill leases and replays queued evictions once more at shutdown. Doing so when beans are
- * destroyed is too late, because Spring has stopped the connection factories by then.
+ * Releases the leases of running loads and retries unconfirmed writes at shutdown. Doing so when
+ * beans are destroyed is too late, because Spring has stopped the connection factories by then.
  */
 public final class ShutdownReplay implements SmartLifecycle {
   /**
@@ -34,7 +34,10 @@ public final class ShutdownReplay implements SmartLifecycle {
 
   private final ConfigurableListableBeanFactory beans;
 
-  /** The time limit for replaying on the application's connection, and again on a spare one. */
+  /**
+   * The time limit for each of the two shutdown steps: replaying writes on the application's
+   * connection, and then on a second connection.
+   */
   private final Duration limit;
 
   private volatile boolean running;
@@ -115,7 +118,10 @@ public final class ShutdownReplay implements SmartLifecycle {
         Collections.max(List.of(store.commandTimeout(), MIN_SILENCE)));
   }
 
-  /** Keeps other instances from waiting for loads that end with this process. */
+  /**
+   * Releases the leases of running loads, so that other instances do not wait for a process that is
+   * stopping.
+   */
   private static CompletableFuture<?> releaseLeases(Paddock engine) {
     return CompletableFuture.allOf(
         engine.caches().stream()

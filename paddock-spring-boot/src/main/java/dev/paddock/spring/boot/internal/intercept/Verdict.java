@@ -6,7 +6,10 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.spring.boot.internal.Logs;
 
-/** A cache's or method's mode, and for an unprotected one the reason and whether to warn of it. */
+/**
+ * How a cache or method is protected, such as "adopted". If it is unprotected, also holds the
+ * reason and whether to log a warning.
+ */
 record Verdict(String mode, String reason, boolean warn) {
   static final Verdict ADOPTED = new Verdict("adopted", "", false);
   static final Verdict NATIVE = new Verdict("native", "", false);

@@ -18,7 +18,10 @@ public abstract class ExtensibleShedLock extends AbstractSimpleLock {
     super(configuration);
   }
 
-  /** Runs the extension and returns {@code extended}, or unlocks if the lease was lost. */
+  /**
+   * Extends the lease and returns {@code extended}. If the lease was lost, unlocks and returns
+   * empty. Throws if the store does not respond.
+   */
   protected final Optional<SimpleLock> tryExtend(
       Supplier<ExtensionOutcome> extension, SimpleLock extended) {
     return switch (StoreRetry.extend(extension)) {

@@ -22,7 +22,10 @@ final class JoinedTransactionWarning {
     this.target = target;
   }
 
-  /** Called when the method is invoked inside a read-write transaction. */
+  /**
+   * Checks the method's first call inside a read-write transaction, and warns if it joins that
+   * transaction.
+   */
   void onCall() {
     if (!checked.getAndSet(true) && joinsCallersTransaction()) {
       Logs.of(Leased.class)

@@ -97,7 +97,10 @@ final class LeasedCall {
     return shared.leave(hold).thenRun(() -> ended.complete(true));
   }
 
-  /** Runs the method, and releases when it returns or when the future that it returns completes. */
+  /**
+   * Runs the method, and releases its share of the lease when it returns or when the future that it
+   * returns completes.
+   */
   @Nullable Object run() throws Throwable {
     Object result;
     try {
@@ -118,7 +121,10 @@ final class LeasedCall {
     return method.returnType == Future.class ? released : result;
   }
 
-  /** Runs a method that returns a stage, without blocking. */
+  /**
+   * Runs a method that returns a {@code CompletionStage}, and releases its share of the lease when
+   * that completes, without blocking.
+   */
   CompletableFuture<@Nullable Object> runAsync() {
     CompletionStage<?> work;
     try {

@@ -34,7 +34,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** The key expression of a {@link Leased} method. Equal values give the same text in every JVM. */
+/** Validates and evaluates the key expression of a {@link Leased} method. */
 public final class LeasedKey {
   private static final ParameterNameDiscoverer PARAMETER_NAMES =
       new DefaultParameterNameDiscoverer();
@@ -78,7 +78,10 @@ public final class LeasedKey {
     return variables;
   }
 
-  /** Rejects a parameter in text that is resolved once at startup, where it has no value. */
+  /**
+   * Rejects references to method parameters in the lock name or in a template expression. Both are
+   * resolved once at startup, when there are no arguments.
+   */
   static void rejectMisplacedParameters(Leased leased, Method method) {
     Set<String> parameters = parameterTypes(method).keySet();
     Stream<String> inName =
@@ -145,7 +148,10 @@ public final class LeasedKey {
     return text(value);
   }
 
-  /** Formats a key identically in every JVM, using {@code toString()} wherever that is stable. */
+  /**
+   * Formats a key with {@code toString()}, but expands arrays and sorts sets and maps, so that the
+   * text does not depend on identity or iteration order.
+   */
   public static String text(@Nullable Object value) {
     if (value == null) {
       return "null";
@@ -188,7 +194,10 @@ public final class LeasedKey {
     return text.toString();
   }
 
-  /** Formats the operands of a SpEL string concatenation identically in every JVM. */
+  /**
+   * Formats the operands of a SpEL string concatenation, so that the text does not depend on
+   * identity or on the iteration order of a set.
+   */
   private static final class OperandConverter extends StandardTypeConverter {
     @Override
     public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {

@@ -154,7 +154,8 @@ public final class LeasedMethod {
     if (failWhenHeld) {
       throw timeoutException(name);
     }
-    // A scheduled job expects to be skipped. A call with a key or a wait usually has its own work.
+    // Skipping is normal for a scheduled job. Skipping a call with a key or a wait time usually
+    // drops work, so warn of that.
     if (key != null || !options.waitTime().isZero()) {
       skipWarning.onSkip();
     }

@@ -49,7 +49,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
       Supplier<@Nullable DefaultLock> defaultLock,
       Supplier<PaddockProperties> properties,
       UnaryOperator<@Nullable String> placeholders) {
-    // Cached, because the bean factory hands out no beans while it shuts down.
+    // Memoized, because bean lookups fail while the context shuts down.
     this.lockBean = Beans.memoize(lock);
     this.defaultLock = defaultLock;
     this.properties = Beans.memoize(properties);
@@ -111,7 +111,9 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     }
   }
 
-  /** Completes when the calls that hold a lease now have released it. */
+  /**
+   * Returns a future that completes when all currently running {@code @Leased} calls have ended.
+   */
   CompletableFuture<?> whenCallsEnd() {
     return CompletableFuture.allOf(
         runningCalls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));

@@ -35,8 +35,8 @@ import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans with a {@link Leased} method that would run without its lease, and readies the lock
- * for the others.
+ * Rejects beans with a {@link Leased} method that would run without its lease, and looks up the
+ * lock early for valid beans.
  *
  * <p>It is AOP infrastructure so that creating it does not create the application's advisors, and
  * the beans that they need, before all post-processors exist.

@@ -62,7 +62,10 @@ final class LeasedRequest {
     return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
 
-  /** Runs a method that returns a stage, without waiting for the lease on this thread. */
+  /**
+   * Runs a method that returns a {@code CompletionStage}, without waiting for the lease on this
+   * thread.
+   */
   CompletableFuture<@Nullable Object> runAsync() {
     LeasedCall nested;
     try {
@@ -76,7 +79,8 @@ final class LeasedRequest {
 
   private CompletableFuture<@Nullable Object> acquireAndRun() {
     CompletableFuture<Optional<Lease>> acquiring = acquire();
-    // A separate future, because cancelling a dependent stage would skip releasing a late grant.
+    // Use a separate future. Cancelling a dependent stage would skip its callback, which releases a
+    // lease that is granted after the cancellation.
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var unusedRun =
         acquiring
@@ -107,7 +111,7 @@ final class LeasedRequest {
   /**
    * Begins the call under the lease of an enclosing call.
    *
-   * @return null if none of them holds this lock
+   * @return null if no enclosing call holds this lock
    * @throws IllegalStateException if that lease was lost
    */
   @Nullable LeasedCall tryNest() {

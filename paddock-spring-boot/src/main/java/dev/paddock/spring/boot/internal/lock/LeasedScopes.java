@@ -47,7 +47,10 @@ public final class LeasedScopes {
     return enter(List.of(lease));
   }
 
-  /** Makes the first lease current. The others belong to enclosing calls, on any thread. */
+  /**
+   * Pushes a scope on this thread's stack. The first lease becomes the current one. The others
+   * belong to enclosing calls, which may run on other threads.
+   */
   static Scope enter(List<SharedLease> leases) {
     Scope scope = new Scope(leases);
     SCOPES.get().removeIf(reference -> reference.refersTo(null));

@@ -119,7 +119,10 @@ public final class LeasedShutdown
     return 1;
   }
 
-  /** Waits for running calls on Jedis and Redisson, where locks use the factory's connections. */
+  /**
+   * Waits for running calls if the application uses Jedis or Redisson. Locks then use the
+   * connection factory, which stops next.
+   */
   @Override
   public void stop() {
     if (Beans.existing(beans, RedisConnectionFactory.class).stream()

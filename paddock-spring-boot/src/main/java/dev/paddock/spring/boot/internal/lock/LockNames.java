@@ -9,7 +9,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Turns any lock name into a valid lease name. All processes and releases must agree on it. */
+/**
+ * Turns any lock name into a valid lease name. The mapping must never change, or different Paddock
+ * versions would use different locks.
+ */
 public final class LockNames {
   private static final int MAX_LENGTH = 200;
   private static final int READABLE_LENGTH = 100;

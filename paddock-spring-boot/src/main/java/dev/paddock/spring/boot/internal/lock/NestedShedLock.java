@@ -12,7 +12,10 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
-/** The lock of a ShedLock job whose caller already holds the lease by other means. */
+/**
+ * The lock of a ShedLock job whose caller already holds the lease outside ShedLock, for example
+ * through {@code @Leased}.
+ */
 public final class NestedShedLock extends ExtensibleShedLock {
   private final SharedLease shared;
 
@@ -24,7 +27,7 @@ public final class NestedShedLock extends ExtensibleShedLock {
   /**
    * Shares the calling thread's lease on a lock.
    *
-   * @return empty if it has none
+   * @return empty if the thread has no such lease, or holds it through ShedLock
    * @throws LockException if that lease was lost
    */
   public static Optional<SimpleLock> join(

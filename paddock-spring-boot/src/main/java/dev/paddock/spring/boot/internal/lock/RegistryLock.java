@@ -130,7 +130,7 @@ public class RegistryLock implements Lock {
           hold.begin(own);
           return true;
         }
-        // Another thread here has lost its lease, but is still in its critical section.
+        // Another thread of this process has lost its lease, but is still in its critical section.
         hold.release();
         if (other != null) {
           var unused =
@@ -241,7 +241,10 @@ public class RegistryLock implements Lock {
     final SharedLease shared;
     final @Nullable TimedLease timedLease;
 
-    /** Whether the thread entered again after its time to live was over. */
+    /**
+     * Whether the thread re-entered the lock after an earlier hold with a TTL had expired or was
+     * lost.
+     */
     final boolean reenteredAfterExpiry;
 
     int count;

@@ -31,10 +31,16 @@ import java.util.function.Supplier;
 public final class SharedLease implements WorkScope.Sharing {
   final Lease lease;
 
-  /** Completes on any thread, when the last user has left and the release has an outcome. */
+  /**
+   * Completes with the outcome of the release, after the holder and all nested calls have left. It
+   * may complete on any thread.
+   */
   final CompletableFuture<LeaseOutcome> released = new CompletableFuture<>();
 
-  /** Whether ShedLock is the holder, which expects its provider to refuse a second lock. */
+  /**
+   * Whether ShedLock acquired this lease. ShedLock expects a second request for the same lock to be
+   * refused, not shared.
+   */
   final boolean heldByShedLock;
 
   private final Object source;
@@ -70,9 +76,9 @@ public final class SharedLease implements WorkScope.Sharing {
   }
 
   /**
-   * Adds a nested call as a user.
+   * Lets a nested call share this lease.
    *
-   * @return false if the last user has left
+   * @return false if every call that shared the lease has already left
    * @throws RuntimeException from {@code lost}, if the holder still runs but has lost the lease
    */
   boolean tryNest(Supplier<? extends RuntimeException> lost) {
@@ -100,7 +106,8 @@ public final class SharedLease implements WorkScope.Sharing {
   }
 
   /**
-   * Removes a user. The future may complete on the store's I/O thread.
+   * Ends one call's share of the lease, and releases the lease if that was the last. The future may
+   * complete on the store's I/O thread.
    *
    * @param hold how long from now others must stay out, whoever releases the lease
    * @return how the lease ended; while other users remain, a valid lease counts as released
@@ -123,8 +130,8 @@ public final class SharedLease implements WorkScope.Sharing {
   }
 
   /**
-   * Runs the watcher at least once when the lease is lost. Unlike a callback of the lease, it can
-   * be removed, so that a long hold does not collect one for each nested call.
+   * Runs the watcher at least once when the lease is lost. Unlike a {@link Lease#onLost} callback,
+   * it can be removed, so that a long-held lease does not accumulate one for each nested call.
    */
   void addLossListener(Runnable watcher) {
     watchers.add(watcher);

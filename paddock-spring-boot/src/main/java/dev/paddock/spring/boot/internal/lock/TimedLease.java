@@ -70,7 +70,10 @@ public final class TimedLease {
     return Duration.ofNanos(ended ? 0 : Math.max(0, endNanos - System.nanoTime()));
   }
 
-  /** Releases the lease, but keeps others out for the delay. */
+  /**
+   * Gives up the holder's share of the lease. Other owners cannot acquire it until the delay has
+   * passed.
+   */
   public LeaseOutcome release(LeaseLock leases, Duration delay) {
     boolean expired;
     synchronized (this) {

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Uses the JDK's shared timer thread, so that the adapters have no thread to shut down. */
+/**
+ * Schedules tasks on the JDK's shared timer thread, so that the lock classes have no thread of
+ * their own to shut down.
+ */
 final class Timers {
   private Timers() {}
 

@@ -71,7 +71,10 @@ final class CacheLoad {
     return answer instanceof CacheLoad && answer != this;
   }
 
-  /** Returns the original if the engine's answer is this caller's own result, else its copy. */
+  /**
+   * Returns the loader's original object if the engine returned this caller's own result. Otherwise
+   * applies {@code copy} to the answer.
+   */
   @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == givenToEngine ? original : copy.apply(answer);
   }

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.commons.logging.Log;
 
-/** Logs each distinct warning about one cache once. Thread-safe. */
+/** Logs warnings about one cache, once for each of up to 100 subjects. Thread-safe. */
 final class CacheWarnings {
   static final String ADOPTION_ADVICE =
       "With spring.cache.type=redis and @EnableCaching, Paddock adopts Spring's RedisCacheManager,"

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Loaders that carry the description of their caller through Spring's cache to the engine. */
+/**
+ * Loader wrappers that carry a {@link Claimant}, the description of their caller, through Spring's
+ * cache to the engine.
+ */
 final class Loaders {
   private Loaders() {}
 

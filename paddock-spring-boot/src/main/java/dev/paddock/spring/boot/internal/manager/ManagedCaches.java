@@ -191,7 +191,10 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
         name, cache, types, policy, new TransactionalReads(name, methods), errors);
   }
 
-  /** Fills the options that are still unset. Returns whether Spring's TTL function applies. */
+  /**
+   * Applies Spring's prefix, null handling and TTL to the options that are still unset. Returns
+   * whether the application's TTL function applies.
+   */
   private static boolean applySpringSettings(
       RedisCacheSettings spring, CacheBuilder<Object, Object> builder) {
     unlessSet(() -> builder.keyPrefix(spring.fixedPrefix()));

@@ -25,7 +25,10 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.Cache.ValueRetrievalException;
 import org.springframework.cache.interceptor.CacheErrorHandler;
 
-/** A key of one of Paddock's own caches, possibly behind a decorator. */
+/**
+ * The {@link ProtectedEntry} for a key in one of Paddock's own caches, which may be behind a
+ * decorator.
+ */
 public final class NativeEntry implements ProtectedEntry {
   private final Cache cache;
   private final dev.paddock.Cache<?, ?> engine;

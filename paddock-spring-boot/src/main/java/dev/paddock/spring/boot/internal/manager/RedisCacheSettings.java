@@ -37,7 +37,10 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
   private static final Duration MAX_TTL = Duration.ofDays(3650);
 
-  /** Reads the settings of all caches. As in Spring Boot, a bean replaces the properties. */
+  /**
+   * Reads the settings of all caches. As in Spring Boot, a {@code RedisCacheConfiguration} bean
+   * replaces the {@code spring.cache.redis.*} properties.
+   */
   static Function<String, RedisCacheSettings> of(ApplicationContext context) {
     RedisCacheManagerBuilder builder =
         RedisCacheManager.builder()
@@ -71,7 +74,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     Stream.concat(Stream.of(RedisCacheConfiguration.class.getName()), BUILDER_CUSTOMIZERS.stream())
         .filter(name -> ClassUtils.isPresent(name, loader))
         .map(name -> ClassUtils.resolveClassName(name, loader))
-        // Paddock has a customizer of its own.
+        // Ignore Paddock's own customizer bean.
         .filter(
             type ->
                 Stream.of(beans.getBeanNamesForType(type, true, false))

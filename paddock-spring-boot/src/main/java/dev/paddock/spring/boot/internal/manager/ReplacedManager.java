@@ -9,12 +9,15 @@ import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.env.Environment;
 
-/** Warns an application that has configured Spring Boot's cache manager and gets Paddock's. */
+/**
+ * Warns an application that has configured Spring Boot's cache manager that Paddock's manager has
+ * replaced it.
+ */
 public final class ReplacedManager {
   private ReplacedManager() {}
 
   /**
-   * Logs the warning, if there is such configuration.
+   * Logs the warning if any property or bean configures Spring Boot's manager.
    *
    * @param enablesCaching whether caching is on only because Paddock's manager has enabled it
    */

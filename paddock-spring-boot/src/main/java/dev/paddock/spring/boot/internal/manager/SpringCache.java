@@ -477,9 +477,9 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Marks a key as having an outbox row, in a cache that is not transaction-aware. Delivering the
-   * row removes the transaction's later puts, so those are repeated after the commit. A further
-   * change of the key replaces that repeated put.
+   * Marks a key, or all keys if it is null, as having an outbox row, in a cache that is not
+   * transaction-aware. Delivering the row removes the transaction's later puts, so those are
+   * repeated after the commit. A further change of the key replaces that repeated put.
    */
   private void markOutboxRow(@Nullable Object key) {
     if (!policy.transactionAware
@@ -503,7 +503,8 @@ public final class SpringCache implements Cache, NativeCaching {
     OutboxDeliveries.await();
     Object copy = value == null ? null : types.snapshot(value);
     if ((value != null && copy == null) || (check != null && !check.beforePut().join())) {
-      // The previous value must not outlive the put.
+      // The new value cannot be stored or may be outdated, but the previous one must still be
+      // removed.
       cache.invalidate(bound);
     } else {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
@@ -518,7 +519,10 @@ public final class SpringCache implements Cache, NativeCaching {
     var unused = cache.invalidateAsync(bound);
   }
 
-  /** Acts immediately even in a transaction, because the caller needs the result. */
+  /**
+   * Stores a value unless the key has one. It does not wait for a commit, because the caller needs
+   * the result.
+   */
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
@@ -652,7 +656,10 @@ public final class SpringCache implements Cache, NativeCaching {
     return false;
   }
 
-  /** Adds an eviction or clear to the outbox. Returns true if the caller must not evict yet. */
+  /**
+   * Records an eviction, or a clear if the key is null, in the outbox if there is one. Returns true
+   * if this call is only meant to record it, not to perform it.
+   */
   private boolean recordInOutbox(@Nullable Object key) {
     outbox()
         .recordEviction(
@@ -680,7 +687,10 @@ public final class SpringCache implements Cache, NativeCaching {
     return policy.transactionAware && CacheTransaction.isActive();
   }
 
-  /** Returns whether the calling thread's transaction has a deferred write of this key. */
+  /**
+   * Returns whether the calling thread's transaction will put, evict or clear this key after its
+   * commit.
+   */
   private boolean hasDeferredWrite(Object key) {
     return policy.transactionAware && isChangedInTransaction(key);
   }

@@ -128,7 +128,7 @@ public final class SpringKeys implements KeyFormat<Object> {
 
   private static String escape(String part) {
     if (part.isEmpty()) {
-      // A list with an empty text in it is not an empty list.
+      // Mark an empty string, so that [""] and [] give different keys.
       return "\\e";
     }
     StringBuilder text = new StringBuilder();

@@ -35,7 +35,10 @@ public final class SubscriberContexts implements MethodInterceptor {
     this.caching = caching;
   }
 
-  /** Returns a future that completes when the current call's publisher gets a subscriber. */
+  /**
+   * Returns a future that completes when the current call's publisher gets a subscriber. Outside
+   * such a call, it is already complete.
+   */
   static CompletableFuture<?> subscribed() {
     CompletableFuture<?> subscribed = SUBSCRIBED.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;

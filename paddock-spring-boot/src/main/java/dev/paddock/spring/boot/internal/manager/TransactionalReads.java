@@ -43,7 +43,10 @@ final class TransactionalReads {
     this.warnings = new CacheWarnings(cache);
   }
 
-  /** Reports a miss that is not stored, once for each transactional method. */
+  /**
+   * Warns that results are not cached inside the current transaction, once for each transaction
+   * name.
+   */
   void warnNotStored() {
     String transaction =
         Objects.toString(

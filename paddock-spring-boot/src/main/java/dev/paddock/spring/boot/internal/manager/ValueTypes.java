@@ -104,14 +104,20 @@ public final class ValueTypes implements Codec<Object> {
     BASIC_TYPES.forEach(this::encoding);
   }
 
-  /** Sets the codecs and the application's packages. Call it before the cache is used. */
+  /**
+   * Sets the codecs, schema version, class loader and application packages. Call it before the
+   * cache is used.
+   */
   void open(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
     classes.useApplication(loader, packages);
     version = schemaVersion;
     codecs = chosen;
   }
 
-  /** Allows a type. The source is the method or property that names it, for warnings. */
+  /**
+   * Allows this cache to hold a type. {@code source} is the method or property that names the type,
+   * and appears in warnings.
+   */
   public void declare(Type type, String source) {
     classes.declare(type);
     if (TypeNames.isSpecific(type)) {
@@ -119,7 +125,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /** Allows a class that a caller names when it uses the cache directly. */
+  /** Allows this cache to hold a class that was not declared, but that a caller reads or stores. */
   void allowClass(Class<?> type) {
     if (type != Object.class && type.getTypeParameters().length == 0) {
       encoding(type);
@@ -201,7 +207,8 @@ public final class ValueTypes implements Codec<Object> {
     // Jackson calls getters, which must not touch the caller's object.
     Object copy = verifiedCopy(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
-      // Other instances know only the declared and basic names.
+      // Use only declared and basic types, because other instances may not know any other type
+      // name.
       if (!encoding.sources.isEmpty() || BASIC_TYPES.contains(encoding.raw)) {
         byte[] payload =
             TreeWriter.hasReferences(tree)
@@ -260,7 +267,7 @@ public final class ValueTypes implements Codec<Object> {
     return copy;
   }
 
-  /** Returns the typed forms that may hold a value, those of its exact class first. */
+  /** Returns the encodings whose type matches a value, with those of its exact class first. */
   private List<Encoding> encodingsFor(Object value) {
     return encodings.values().stream()
         .filter(encoding -> encoding.raw.isInstance(value))
@@ -372,7 +379,7 @@ public final class ValueTypes implements Codec<Object> {
       }
     }
 
-    /** Returns the payload, or null if this form fails or does not restore the value. */
+    /** Returns the payload, or null if this encoding fails or does not restore the value. */
     byte @Nullable [] tryEncode(Object value, Predicate<Object> isExact) {
       try {
         byte[] body = codec().encode(value);

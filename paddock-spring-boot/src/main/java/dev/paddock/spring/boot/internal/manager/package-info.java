@@ -8,8 +8,8 @@
  * <ul>
  *   <li>{@code ManagedCaches} builds each {@code SpringCache}, with the defaults from {@code
  *       RedisCacheSettings}. A {@code CacheLoad} is one load.
- *   <li>{@code SpringKeys} and {@code PrefixedKeys} format keys, and {@code ValueTypes} lists the
- *       allowed classes. {@code CachedTypesProcessor} registers them for native images.
+ *   <li>{@code SpringKeys} and {@code PrefixedKeys} format keys, and {@code ValueTypes} encodes
+ *       values. {@code CachedTypesProcessor} registers their types for native images.
  *   <li>{@code TransactionalReads} decides what a transaction may store, and {@code
  *       SubscriberContexts} carries the Reactor context.
  * </ul>

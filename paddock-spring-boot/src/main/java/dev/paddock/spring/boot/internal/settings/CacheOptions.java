@@ -206,8 +206,8 @@ public final class CacheOptions {
   private CacheOptions() {}
 
   /**
-   * Returns a cache's name in the engine. It shortens long names, and escapes colons so that cache
-   * "a:b" can't collide with key "b:1" of cache "a".
+   * Returns the name of the {@code dev.paddock.Cache} for a Spring cache name. It shortens long
+   * names, and escapes colons so that cache "a:b" can't collide with key "b:1" of cache "a".
    */
   public static String engineName(String name) {
     String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
@@ -405,7 +405,10 @@ public final class CacheOptions {
     return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketed(map, key);
   }
 
-  /** Returns the property or environment variable for an option, or null if there is none. */
+  /**
+   * Returns the property or environment variable that the user should set to change a cache option,
+   * or null for an unknown option.
+   */
   static @Nullable String propertyToSet(String cache, PaddockProperties properties, String name) {
     Function<CacheSettings, ? extends @Nullable Object> setting =
         switch (name) {

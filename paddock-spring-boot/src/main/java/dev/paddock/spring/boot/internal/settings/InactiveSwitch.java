@@ -8,7 +8,10 @@ import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Logs;
 
-/** The switch of an application with {@code paddock.enabled=false}. */
+/**
+ * The {@link PaddockSwitch} for {@code paddock.enabled=false}. It reports {@code OFF}, and only
+ * logs a warning when asked to switch.
+ */
 public final class InactiveSwitch implements PaddockSwitch {
   @Override
   public ProtectionMode get(String cache) {

@@ -6,7 +6,10 @@ package dev.paddock.spring.boot.internal.settings;
 
 import java.util.Objects;
 
-/** Thrown when a property's value is out of range or conflicts with another property. */
+/**
+ * Thrown when a property's value is invalid, conflicts with another property, or needs a missing
+ * library.
+ */
 public final class InvalidPropertyException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -101,7 +101,10 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     return properties;
   }
 
-  /** Returns a warning if a duration or size is written as a number other than 0, or else null. */
+  /**
+   * Returns a warning if a duration or size is a positive number without a unit, and otherwise
+   * null.
+   */
   public static @Nullable String missingUnit(String name, String text, Class<?> type) {
     if ((type != Duration.class && type != DataSize.class)
         || !BARE_NUMBER.matcher(text.strip()).matches()) {
@@ -232,7 +235,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       }
     }
 
-    /** Keeps Spring from reporting a property that has no value as unknown. */
+    /** Keeps Spring from reporting a blank or ignored property as unknown. */
     private void markBound(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
       super.onSuccess(name, target, context, "");
@@ -301,7 +304,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     }
 
     /**
-     * Records a variable that sets a property of one cache. Returns false for any other variable.
+     * Reads a {@code PADDOCK_CACHES_<NAME>_<PROPERTY>} variable, and records it unless it is
+     * invalid or overridden. Returns false for any other variable.
      */
     private boolean readCacheVariable(
         String name, String value, NamedSettings caches, List<ConfigurationPropertySource> above) {

@@ -21,7 +21,10 @@ public class PropertyWording extends Wording {
           "maxConcurrentLoads", "paddock.max-concurrent-loads",
           "readFrom", "spring.data.redis.lettuce.read-from");
 
-  /** Names the options of the {@code Paddock} and {@code LeaseLock} beans. */
+  /**
+   * Replaces builder option names with property names in the messages of the {@code Paddock} and
+   * {@code LeaseLock} beans.
+   */
   public static class OfEngine extends Wording {
     @Override
     protected String name(String term) {

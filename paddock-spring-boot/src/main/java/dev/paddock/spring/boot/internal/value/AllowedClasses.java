@@ -116,7 +116,10 @@ public final class AllowedClasses {
     allowed.put(type.getName(), type);
   }
 
-  /** Resolves a stored name. A class that is not allowed is never initialized. */
+  /**
+   * Resolves a class name from a stored value. A class that is not allowed is rejected without
+   * being initialized.
+   */
   Class<?> resolve(String name) {
     Class<?> known = allowed.get(name);
     if (known != null) {

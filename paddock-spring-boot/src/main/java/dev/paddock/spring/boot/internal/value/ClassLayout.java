@@ -48,7 +48,10 @@ final class ClassLayout {
   /** Instance fields by stored name, in component order for a record. */
   final Map<String, Field> fields = new LinkedHashMap<>();
 
-  /** Static final fields that may hold an instance, such as that of a Kotlin object. */
+  /**
+   * The static final fields that may hold an instance of this class, such as a Kotlin object's
+   * {@code INSTANCE}.
+   */
   final Map<String, Field> constants = new HashMap<>();
 
   /** The JDK collection that the class extends, if any. */

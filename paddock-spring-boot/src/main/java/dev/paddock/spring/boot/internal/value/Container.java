@@ -114,7 +114,7 @@ enum Container {
     return BY_CLASS.get(type);
   }
 
-  /** Returns the kind of a value, or null if it is stored by its fields. */
+  /** Returns a value's kind of collection or map, or null if it is none of the supported kinds. */
   static @Nullable Container of(Object value) {
     if (!(value instanceof Collection || value instanceof Map)) {
       return null;
@@ -249,7 +249,10 @@ enum Container {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
-  /** Returns a live read-only view of the backing collection, if this kind is read-only. */
+  /**
+   * Returns a live read-only view of the backing collection for read-only kinds that hold items,
+   * and otherwise the collection itself.
+   */
   Object view(Object backing) {
     return switch (this) {
       case SMALL_LIST_OF, LIST_OF, SINGLETON_LIST, READ_ONLY_LIST ->
@@ -296,7 +299,7 @@ enum Container {
     return new ArrayList<>((Collection<?>) container);
   }
 
-  /** Adds what {@link #items} returned. */
+  /** Fills a collection or map from a list in the format of {@link #items}. */
   static Object fill(Object container, List<@Nullable Object> items) {
     if (container instanceof Map map) {
       for (int i = 0; i < items.size(); i += 2) {

@@ -4,7 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.value;
 
-/** A value can't be stored or restored exactly. The message names classes, never data. */
+/**
+ * Thrown when a value can't be stored or restored exactly. The message names classes, never data.
+ */
 public final class UnsupportedValueException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
