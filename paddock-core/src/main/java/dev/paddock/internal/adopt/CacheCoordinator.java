@@ -264,9 +264,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     return flights.releaseLeases();
   }
 
-  @SuppressWarnings(
-      "unchecked") // The cast is safe, because a claim's key is never passed to a loader or
-  // fallback.
+  @SuppressWarnings("unchecked") // The key is never passed to user code.
   private ClaimCall<K, V> newCall(
       byte[] key,
       CallOptions<K, V> terms,
@@ -284,7 +282,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private boolean admit(ClaimCall<K, V> call) {
-    // Register before reading bypass, so that a concurrent switch cannot miss this claim.
+    // Register before reading bypass, so that a concurrent releaseWaiters() sees this call.
     pendingClaims.add(call);
     var unused =
         call.answer()
@@ -366,7 +364,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     return known == null ? 0 : known.queued();
   }
 
-  /** Finishes the writes in progress, and replays those that failed. */
+  /** Replays the failed writes. The future completes after those and the running writes. */
   public CompletableFuture<?> drain() {
     OrderedWrites known = writes.get();
     return known == null ? completedFuture(true) : known.drain();

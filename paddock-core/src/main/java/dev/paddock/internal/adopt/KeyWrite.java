@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * UnconfirmedWrites}.
  */
 final class KeyWrite {
-  /** How this process's readers treat the key meanwhile, from least to most strict. */
+  /** How local reads treat the key until the write is confirmed, from least to most strict. */
   enum ReadGuard {
     /** Readers do not wait, because the write has not returned to its caller yet. */
     NONE,

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Nobody waits for that step, which is where a stalled store holds it up. Only the second step can
  * remove a value: it is skipped if a put has begun since, and otherwise later writes wait for it.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // Failures are recorded in the ledger.
+@SuppressWarnings("FutureReturnValueIgnored") // UnconfirmedWrites records the failures.
 final class OrderedWrites implements Writes {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
@@ -110,7 +110,7 @@ final class OrderedWrites implements Writes {
     return result;
   }
 
-  /** Waits for a step, and throws its failure as the client has raised it. */
+  /** Waits for a command, and rethrows the Redis client's unchecked exception unwrapped. */
   private static void awaitStep(CompletableFuture<?> step) {
     try {
       step.get();
@@ -313,7 +313,9 @@ final class OrderedWrites implements Writes {
             });
   }
 
-  /** Records a write's outcome. Returns true if it failed and will be replayed. */
+  /**
+   * Records a write's outcome. Returns true if it failed, but a replay or another write covers it.
+   */
   private boolean recordOutcome(
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
@@ -442,7 +444,7 @@ final class OrderedWrites implements Writes {
       KeyWrite write = ledger.latest(range);
       attempt = write == null ? DONE : retry(write, write.deleter.forReplay()).outcome();
     }
-    // The ledger dequeues what succeeds. Whatever is still there has to be tried again.
+    // A successful write leaves the queue, so any write that remains needs another attempt.
     return attempt.thenCompose(
         ignored ->
             (range.isPattern() ? ledger.queuedClear(range) : ledger.latest(range)) == null

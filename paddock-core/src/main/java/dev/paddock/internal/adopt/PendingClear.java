@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unconfirmed change to all keys of a pattern. Guarded by the lock of its {@link
- * UnconfirmedWrites}.
+ * A clear or lease revocation of all keys that match a pattern, until Redis confirms it. Guarded by
+ * the lock of its {@link UnconfirmedWrites}.
  */
 final class PendingClear {
   private static final int FILTER_BITS = 22;
@@ -100,7 +100,7 @@ final class PendingClear {
     }
   }
 
-  /** Fibonacci hashing spreads the hash codes of similar keys. */
+  /** Returns a key's bit in the filter. Fibonacci hashing spreads similar keys apart. */
   private static int hash(KeyRange key) {
     return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - FILTER_BITS);
   }

@@ -61,7 +61,7 @@ final class RefreshSchedule {
     return keys.of(key, env.nanoTime(), firstCheckNanos());
   }
 
-  /** Returns the delay before the first refresh check of a key whose expiry is unknown. */
+  /** Returns the initial delay before a refresh check of a key whose expiry is unknown. */
   private long firstCheckNanos() {
     return (long) ((double) lastTtlNanos * refreshFraction);
   }
@@ -83,7 +83,7 @@ final class RefreshSchedule {
     return now - key.nextCheckNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
   }
 
-  /** Elects one of the callers that found the key due to request the refresh. */
+  /** Returns whether this caller wins the race to request the refresh of a key that is due. */
   boolean tryStartCheck(KeyState key) {
     long now = env.nanoTime();
     long check = key.nextCheckNanos.get();

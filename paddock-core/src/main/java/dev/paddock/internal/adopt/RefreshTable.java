@@ -18,7 +18,7 @@ final class RefreshTable {
   private static final int SLOTS = 16_384;
   private static final int SLOTS_PER_SET = 4;
 
-  /** How much of its TTL a value had left when this process first learned of it. */
+  /** A value's remaining TTL, and the time at which this process observed it. */
   record KnownExpiry(long atNanos, long leftNanos) {
     boolean hasExpired(long nowNanos) {
       return nowNanos - atNanos >= leftNanos;
@@ -70,9 +70,10 @@ final class RefreshTable {
   }
 
   /**
-   * Returns a key's state. A new key takes the place of the coldest one in its set.
+   * Returns a key's state, creating it if needed. A new key evicts the least read of the keys in
+   * the slots that it may use.
    *
-   * @param firstCheckNanos how long after now a new key is first due
+   * @param firstCheckNanos the delay before a new key's first refresh check
    */
   KeyState of(byte[] key, long nowNanos, long firstCheckNanos) {
     long hash = hash(key);

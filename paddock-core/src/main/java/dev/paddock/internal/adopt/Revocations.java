@@ -31,12 +31,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the loads that were running at a write from storing their values or serving later callers.
- * It revokes their leases in the store, and detaches them in this process. A load that makes the
- * write itself is exempt. Both of a value's engine keys are covered; see {@link
- * KeyRange#toggleSignalPrefix}.
+ * Keeps loads that overlap a write from storing their values or serving later callers. It revokes
+ * their leases in the store, and <em>detaches</em> them, so that no more local callers join. A load
+ * that makes the write itself is exempt. A key can have two leases, and both are revoked; see
+ * {@link KeyRange#toggleSignalPrefix}.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failed revocation is not repeated.
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks handle the failures.
 final class Revocations {
   private static final int BATCH_SIZE = 250;
 
@@ -94,7 +94,7 @@ final class Revocations {
     }
   }
 
-  /** Revokes leases. Batches are sent concurrently, as any delay lets outdated loads store. */
+  /** Revokes leases. All batches are sent together, as a delay lets outdated values be stored. */
   Pending revokeRanges(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     ranges.forEach(this::detachInProcess);
     List<CompletableFuture<?>> commands = new ArrayList<>();
@@ -185,7 +185,7 @@ final class Revocations {
     flights.detach(ledger.toStoreKey(key.toggleSignalPrefix()));
   }
 
-  /** Detaches loads before a command, and again after it for those that began in between. */
+  /** Runs {@code detach} before a command, and again after it for loads that began in between. */
   private static CompletableFuture<?> detachAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
@@ -199,7 +199,7 @@ final class Revocations {
       own.forEach(key -> ledger.withLock(() -> clear.exemptKeys.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
-    // The caller's clear deletes later writes too, so their keys' leases must be revoked.
+    // A foreground clear also deletes keys written after it began, so revoke their leases too.
     return CompletableFuture.allOf(keys, revokeAll(clear, own::contains));
   }
 
@@ -216,7 +216,7 @@ final class Revocations {
         () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
-  /** Returns the caller's open loads, except those that another write has tried to revoke. */
+  /** Returns the caller's running loads, except those whose key another local write changed. */
   private Stream<GrantedLoad<?, ?>> ownLoads(List<Grant> grants) {
     return grants.stream()
         .<GrantedLoad<?, ?>>map(grant -> (GrantedLoad<?, ?>) grant)

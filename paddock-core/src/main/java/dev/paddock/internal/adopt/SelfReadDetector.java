@@ -16,10 +16,10 @@ import dev.paddock.internal.load.LoadTimes;
  * result would keep the value alive forever. Thread-safe; a race only skews a measurement.
  */
 final class SelfReadDetector {
-  /** A refresh is suspect if it is this many times faster than a load after a miss. */
+  /** A refresh is suspect if it is faster than a load after a miss by more than this factor. */
   private static final int SUSPICIOUS_SPEEDUP = 4;
 
-  /** A cache read takes one round trip. The rest allows for decoding and timing noise. */
+  /** The round trips allowed for a cache read: one, plus a margin for decoding and noise. */
   private static final int READ_ROUND_TRIPS = 3;
 
   private static final long READ_SLACK_NANOS = MILLISECONDS.toNanos(1);
@@ -44,7 +44,8 @@ final class SelfReadDetector {
 
   /**
    * Returns whether a refresh with unchanged bytes seems to have read the cache. That verdict lasts
-   * until the value expires, because one of many further attempts would be slow by chance.
+   * until the value expires, because otherwise a later refresh would eventually be slow by chance,
+   * and be stored.
    */
   boolean isSelfRead(KeyState key, long loadNanos, long nowNanos) {
     KnownExpiry suspectedSelfRead = key.suspectedSelfRead;

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks one cache's writes that the store has not confirmed: each key's latest write, the clears,
- * and the replay queue. It sends no commands. Apart from the queue, it holds only writes that the
- * Redis client is still working on. Thread-safe.
+ * and the replay queue. It sends no commands. It holds only writes that are running, queued, or
+ * dropped from the queue. Thread-safe.
  */
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 final class UnconfirmedWrites {
@@ -43,7 +43,7 @@ final class UnconfirmedWrites {
 
   /** The decision on whether a write may send its command now. */
   sealed interface SendDecision {
-    /** Send the command, and then call {@link #onSent}. */
+    /** Send the command, and call {@link #onSent} when it has succeeded or failed. */
     record Send() implements SendDecision {}
 
     /** Ask again when another command on the key has ended. */
@@ -101,7 +101,6 @@ final class UnconfirmedWrites {
     return keys.isEmpty() && clears.isEmpty();
   }
 
-  /** Returns a future that completes when all running attempts have ended. */
   CompletableFuture<?> whenAttemptsEnd() {
     return withLock(
         () ->
@@ -180,7 +179,7 @@ final class UnconfirmedWrites {
     }
   }
 
-  /** Returns a new eviction of a key if a clear covers it and nobody is deleting it yet. */
+  /** Records and returns an eviction if a pending clear covers the key and no write followed it. */
   @Nullable KeyWrite evictIfCleared(KeyRange key) {
     return withLock(
         () -> {
@@ -452,7 +451,7 @@ final class UnconfirmedWrites {
                 && !other.isRunning());
   }
 
-  /** Queues a clear. Returns false if there is no room for it. */
+  /** Queues a failed clear for replay if needed. Returns false if there is no room for it. */
   boolean recordFailure(PendingClear clear, Throwable failure) {
     return withLock(
         () -> {

@@ -15,7 +15,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A write in progress. Callers wait for it for at most half the command timeout.
+ * A write or lease revocation in progress. A caller waits for it until half the command timeout has
+ * passed since it began, or for 50 ms if that is longer.
  *
  * @param outcome completes with false if the command fails
  * @param trustedOnTimeout whether a reader whose wait times out may trust the stored value

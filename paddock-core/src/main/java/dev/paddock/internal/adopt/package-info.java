@@ -3,14 +3,16 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * Claims, write order and replay for caches whose values the application reads and writes itself.
+ * Coordinates loads, and orders and replays writes, for caches whose values the application reads
+ * and writes itself.
  *
  * <ul>
- *   <li>{@code CacheCoordinator} hands out claims and permits.
- *   <li>{@code OrderedWrites} sends and replays writes, {@code Ledger} tracks the unconfirmed ones,
- *       and {@code Revocations} revokes leases.
+ *   <li>{@code CacheCoordinator} decides whether a caller that missed loads or waits.
+ *   <li>{@code OrderedWrites} sends and replays writes, {@code UnconfirmedWrites} tracks the
+ *       unconfirmed ones, and {@code Revocations} revokes leases.
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
- *       AdoptedRefreshes} runs it. {@code SelfReadDetector} recognizes one that has read the cache.
+ *       AdoptedRefreshes} runs the refreshes. {@code SelfReadDetector} recognizes one that has read
+ *       the cache.
  * </ul>
  *
  * <p>A caller whose own read has failed shares a load only with other such callers. In an ordinary

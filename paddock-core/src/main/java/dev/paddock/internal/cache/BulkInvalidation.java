@@ -23,7 +23,7 @@ final class BulkInvalidation {
   private final Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey;
   private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
 
-  /** Needs no lock, because chunks run one at a time. */
+  /** The failures so far. The list needs no lock, because chunks run one at a time. */
   private final List<Throwable> failures = new ArrayList<>();
 
   /**

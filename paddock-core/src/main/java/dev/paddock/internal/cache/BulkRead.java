@@ -72,13 +72,13 @@ final class BulkRead<K, V> {
   private final BulkLoad<K, V> background;
   private final Serial serial = new Serial(this::onInternalFailure);
 
-  /** The number of keys whose calls have started. Confined to the serialized tasks. */
+  /** The number of keys whose calls have started. Accessed only through {@link #serial}. */
   private int startedKeys;
 
   private final AtomicInteger unansweredKeys;
   private final AtomicInteger keysStillLoading;
 
-  /** Runs steps on the calling thread; null for an asynchronous read. */
+  /** Runs loaders and decoding on the calling thread; null for an asynchronous read. */
   private final @Nullable BlockingCall<K, V> caller;
 
   private final CompletableFuture<BulkResult<K, V>> done = new CompletableFuture<>();
@@ -184,7 +184,10 @@ final class BulkRead<K, V> {
     leave();
   }
 
-  /** Schedules a step in the caller's context. Returns false if the caller has left. */
+  /**
+   * Schedules a step on the blocked caller's thread, or on the executor for an asynchronous read.
+   * Returns false if the caller no longer waits or the executor rejects the step.
+   */
   boolean execute(Call.Step step) {
     if (callerLeft) {
       return false;
@@ -205,7 +208,7 @@ final class BulkRead<K, V> {
     return caller != null;
   }
 
-  /** Leaves a key out of the batch, because another caller or process is loading it. */
+  /** Lets the batch start without a key that is waiting for another load or for a permit. */
   void stopWaitingFor(BulkCall<K, V> call) {
     foreground.stopWaitingFor(call.storeKey);
   }

@@ -248,7 +248,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return read.resultFuture(result -> result);
   }
 
-  /** Returns null if there are no keys. */
+  /** Validates the arguments and creates a bulk read. Returns null if there are no keys. */
   private @Nullable BulkRead<K, V> bulkRead(
       Collection<? extends K> keys,
       BulkLoader<K, V> loader,
@@ -290,7 +290,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return call;
   }
 
-  /** Captures the calling thread's context, and whether that thread is inside a loader. */
+  /** Captures the calling thread's context for the loader, and rejects recursive loads. */
   private void prepare(Call<K, V> call) {
     if (call.loader == null) {
       return;

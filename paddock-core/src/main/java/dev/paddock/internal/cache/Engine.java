@@ -257,7 +257,7 @@ public final class Engine {
     }
   }
 
-  /** Returns null if the environment is already closed, which is the last step of closing. */
+  /** Schedules the timeout for closing. Returns null if the scheduler has already shut down. */
   private Environment.@Nullable Timer scheduleCloseTimeout(
       CompletableFuture<@Nullable Void> limit) {
     try {

@@ -84,7 +84,7 @@ final class Invalidations {
     this.queue = pending.queue();
   }
 
-  /** Removes a value, or makes it stale unless {@code hard}. */
+  /** Deletes a key's value if {@code hard} is true, and otherwise marks it as stale. */
   void invalidateKey(StoreKey key, boolean hard, Consumer<@Nullable Failure> then) {
     sendKey(
         key,
@@ -160,14 +160,14 @@ final class Invalidations {
     }
   }
 
-  /** Returns whether the invalidation will be replayed. */
+  /** Queues a key's invalidation, and drops local copies. Returns whether it will be replayed. */
   boolean queueKey(StoreKey key, boolean hard) {
     boolean queued = offerKey(key, hard) || handleFullQueue(key);
     flights.detach(key);
     return reportQueued(key, queued);
   }
 
-  /** Returns whether the invalidation will be replayed. */
+  /** Queues the invalidation of a tag or the whole cache. Returns whether it will be replayed. */
   boolean queueTag(Barriers barriers, String label, @Nullable String tag) {
     StoreKey key = barriers.keyOf(label);
     boolean queued = offerTag(barriers, label, tag) || handleFullQueue(key);
@@ -198,7 +198,7 @@ final class Invalidations {
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
-      // A concurrent read may have replayed it already.
+      // A concurrent read may already have replayed the invalidation and emptied the queue.
       onConfirmed(() -> {});
     }
     // While closing there may be no further replay, so callers must not rely on one.
@@ -285,7 +285,7 @@ final class Invalidations {
     logLost();
   }
 
-  /** Logs counts only, because keys and tags may be personal data. */
+  /** Logs how many invalidations are unconfirmed, but no keys or tags, which may be sensitive. */
   void logLost() {
     long tags = queue.targets().stream().filter(Target::tag).count();
     int all = queue.size();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * join the current GET, whose reply may predate an invalidation that has since completed.
  */
 final class ReadCoalescer<K, V> {
-  /** Receives the reply, in the caller's context. */
+  /** Receives any result but a miss, on the thread that {@link Call#execute} chooses. */
   interface OnRead<K, V> {
     void accept(Call<K, V> call, @Nullable ReadReply reply, @Nullable StoreException error);
   }
@@ -48,12 +48,12 @@ final class ReadCoalescer<K, V> {
 
   /**
    * The calls that wait for a key's next GET, as a lock-free stack. Only the thread that handles
-   * the current GET's reply empties or ends it.
+   * the current GET's reply empties or closes it.
    */
   private static final class WaitingCalls<K, V> {
     private final AtomicReference<@Nullable Object> newest = new AtomicReference<>();
 
-    /** Adds a call; false if the slot has ended. */
+    /** Adds a call. Returns false if this stack is closed. */
     boolean add(Call<K, V> call) {
       while (true) {
         Object top = newest.get();
@@ -80,12 +80,12 @@ final class ReadCoalescer<K, V> {
       return oldest;
     }
 
-    /** Ends the slot. Returns false if calls are waiting in it. */
+    /** Closes this stack if it is empty, and returns whether it did. */
     boolean end() {
       return newest.compareAndSet(null, ENDED);
     }
 
-    @SuppressWarnings("unchecked") // An open slot holds only calls.
+    @SuppressWarnings("unchecked") // Until it is closed, the stack holds only calls.
     private @Nullable Call<K, V> callOf(@Nullable Object top) {
       return (Call<K, V>) top;
     }

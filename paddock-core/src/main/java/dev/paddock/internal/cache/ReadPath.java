@@ -179,7 +179,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  /** Handles calls that missed. This runs no user code, so it needs no caller's context. */
+  /** Handles calls that missed. It runs no loader or codec, so any thread may call it. */
   private void onMissing(List<Call<K, V>> calls) {
     List<Call<K, V>> loading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
@@ -302,8 +302,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Checks an entry's schema version and tags. If it returns false, the call has become a miss or
-   * is waiting for the tags' invalidation timestamps.
+   * Checks an entry's schema version and tags. If it returns false, the call is being handled as a
+   * miss, or is waiting for the tags' invalidation timestamps.
    *
    * @param onValid runs if the entry turns out to be valid once those timestamps have been read
    */
@@ -351,7 +351,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   /**
    * Answers with a fresh entry; false if it can't be decoded.
    *
-   * @param tagStamps the near cache's tag stamps from before the entry was validated
+   * @param tagStamps the near cache's invalidation counters for the entry's tags, from before the
+   *     entry was validated
    */
   private boolean serveFresh(Call<K, V> call, StoredEntry entry, int @Nullable [] tagStamps) {
     Lookup<V> answer;

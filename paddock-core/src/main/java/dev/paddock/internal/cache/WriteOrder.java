@@ -31,7 +31,10 @@ final class WriteOrder {
     ACTION
   }
 
-  /** A queued write. Consecutive writes of one kind are merged: all get the last one's result. */
+  /**
+   * A queued write. Of consecutive puts, invalidations or expirations, only the last is sent, and
+   * all get its result.
+   */
   record Write(Kind kind, CompletableFuture<@Nullable Void> result, Sender sender) {
     void send(boolean outage, Consumer<Boolean> done) {
       sender.send(outage, done);
@@ -175,7 +178,7 @@ final class WriteOrder {
       return;
     }
     if (next.kind == Kind.ACTION) {
-      // Not on the executor, so that it runs before the previous write is reported as complete.
+      // Run the action inline, before the previous write is reported as complete.
       next.send(false, again -> sendNext(key, again));
       return;
     }

@@ -264,7 +264,7 @@ final class WritePath {
       done.complete(null);
       return;
     }
-    // The put failed, so the stored value is outdated.
+    // The put failed, so the store may still hold the old value.
     invalidations.invalidateKey(
         key,
         true,
@@ -394,7 +394,7 @@ final class WritePath {
                 barriers, label, tag, failure -> finish(done, failure, acceptQueued, what)));
   }
 
-  /** Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. */
+  /** Invalidates a tag or the whole cache, and fails unless the store confirms that. */
   CompletableFuture<@Nullable Void> invalidateTagOrAllConfirmed(
       Barriers barriers, String label, @Nullable String tag) {
     return invalidateTagOrAll(barriers, label, tag, false);
@@ -436,7 +436,7 @@ final class WritePath {
           "interrupted while " + action + "; it may have happened", e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof StoreException cause) {
-        // A new exception, so that the stack trace shows the caller.
+        // Throw a copy, so that the stack trace shows the caller.
         StoreException copy =
             new StoreException(
                 String.valueOf(cause.getMessage()), cause.getCause(), cause.mayHaveHappened());

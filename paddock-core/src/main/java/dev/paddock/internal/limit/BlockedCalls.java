@@ -27,7 +27,7 @@ final class BlockedCalls {
   /** Token for a possible deadlock: a permit holder is stuck on a cache outside this limit. */
   static final String BLOCKED = "B";
 
-  /** Token that tells processes without a reservation that the reserved permit is in use. */
+  /** Token for a reserved permit in use, sent for processes that have not reserved one. */
   static final String RESERVED = "R";
 
   static final long DEADLOCK_SUSPICION_NANOS = 1_000_000_000L;
@@ -69,7 +69,7 @@ final class BlockedCalls {
     return waitsWithoutPermit.isEmpty() && waitsWithPermit.isEmpty();
   }
 
-  /** Encodes the oldest waits for the next report, starting with those of nested calls. */
+  /** Encodes the oldest waits for the other processes, starting with those of permit holders. */
   List<String> tokens(long now) {
     Set<String> tokens = new LinkedHashSet<>();
     for (Wait wait : waitsWithPermit) {

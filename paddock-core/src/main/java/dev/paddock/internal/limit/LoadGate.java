@@ -50,7 +50,6 @@ public final class LoadGate {
       this.cacheMaxQueued = maxQueued;
     }
 
-    /** Returns whether the process has a limit over all caches. */
     public boolean hasProcessLimit() {
       return maxRunning != NO_LIMIT;
     }
@@ -60,7 +59,10 @@ public final class LoadGate {
       return maxRunning != NO_LIMIT || cacheMaxRunning != NO_LIMIT;
     }
 
-    /** Reserves a permit of the cache and the process for loads that have a database connection. */
+    /**
+     * Reserves one permit of the cache's limit and one of the process's for loads that have a
+     * database connection. A limit of 1 reserves nothing.
+     */
     public void reserve() {
       lock.lock();
       try {
@@ -157,7 +159,7 @@ public final class LoadGate {
       }
     }
 
-    /** Lets a queued load use the reserved permit, because it now has a connection. */
+    /** Lets a queued load use the permit that is reserved for loads with a database connection. */
     public void markHasDbConnection() {
       List<Ticket> next = List.of();
       lock.lock();

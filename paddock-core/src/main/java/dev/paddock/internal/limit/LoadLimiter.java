@@ -60,7 +60,7 @@ public final class LoadLimiter {
   private @Nullable PermitLease reservedLease;
   private final BlockedCalls blocked = new BlockedCalls();
 
-  /** All waiting requests. The next five sets index them. */
+  /** All waiting requests. The five sets below are subsets of this one. */
   private final Set<Permit> queued = new LinkedHashSet<>();
 
   private final Set<Permit> foreground = new LinkedHashSet<>();
@@ -81,7 +81,7 @@ public final class LoadLimiter {
 
   private Set<String> remoteWaits = new HashSet<>();
 
-  /** The permits in use, without the reserved one. */
+  /** The number of permits in use, excluding the one reserved for loads with a connection. */
   private int running;
 
   private int runningReserved;
@@ -118,9 +118,9 @@ public final class LoadLimiter {
   }
 
   /**
-   * Returns the unused permits and leaves the fleet, because the process is stopping.
+   * Returns the unused permits to the store, and stops counting as a user of the limit.
    *
-   * @param permanently false to join again with the next load
+   * @param permanently false to register again with the next load
    */
   public CompletableFuture<Boolean> leave(boolean permanently) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -273,9 +273,10 @@ public final class LoadLimiter {
   }
 
   /**
-   * Reports a wait to the fleet until the returned task runs.
+   * Tells the other processes that a call is waiting, if that could affect their queues.
    *
-   * @param key the key that another process holds; null for a wait outside this limit
+   * @param key the key whose lease another load holds; null for a cache outside this limit
+   * @return a task to run when the wait ends
    */
   public Runnable registerWait(Waiter call, @Nullable StoreKey key) {
     BlockedCalls.Wait wait =

@@ -51,7 +51,7 @@ public final class LoadLimiters {
     return byName.values().stream().map(LoadLimiter::state).toList();
   }
 
-  /** Returns unused permits because the process is stopping. */
+  /** Releases the unused permits of all limits, because the process is stopping. */
   public List<CompletableFuture<Boolean>> stop() {
     return byName.values().stream().map(limiter -> limiter.leave(true)).toList();
   }

@@ -39,7 +39,7 @@ public final class Permit {
     boolean hasDbConnection;
     @Nullable Permit permit;
 
-    /** Runs when a loader in another process waits for the key while it is queued here. */
+    /** Gives up the key's lease when another process's loader needs the key while it is queued. */
     final Runnable yieldLease;
 
     public KeyDemand(StoreKey key, Runnable yieldLease) {
@@ -76,7 +76,7 @@ public final class Permit {
   /** The queue length to decrement when this request leaves the queue; null if not counted. */
   @Nullable AtomicInteger queueLength;
 
-  /** The nested loads that share this permit, outermost first; null unless it is granted. */
+  /** The requests of all loads that share this permit, outermost first; null unless it is held. */
   @Nullable Deque<Permit> sharingLoads;
 
   volatile boolean released;
@@ -95,7 +95,7 @@ public final class Permit {
     this.listener = listener;
   }
 
-  /** Returns the {@link #sharingLoads} of the first permit that is not lent out, or null. */
+  /** Finds a held permit that no nested load is using, and returns its {@link #sharingLoads}. */
   static @Nullable Deque<Permit> findBorrowable(Collection<Permit> lenders) {
     for (Permit lender : lenders) {
       Deque<Permit> users = lender.sharingLoads;

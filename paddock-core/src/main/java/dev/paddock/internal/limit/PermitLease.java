@@ -26,15 +26,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The permits that this process holds of one limit. One idempotent report acquires, renews and
- * returns them, and at most one report is in progress. Confined to the limiter's serialized tasks.
+ * The permits that this process holds of one limit. One idempotent command, the <em>report</em>,
+ * acquires, renews and returns them, and at most one report is in progress. Confined to the
+ * limiter's serialized tasks.
  *
  * <p>If processes disagree about the limit's size, the smallest applies. While the store is
  * unreachable, this process falls back on its share: the size divided by the last known number of
  * processes, and at least one. The share is one if the store has never answered.
  */
 final class PermitLease {
-  /** How long after its last report a process counts when fallback shares are computed. */
+  /** How long an idle process still counts when the permits are divided up for an outage. */
   private static final long MEMBERSHIP_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   private static final long MEMBERSHIP_GRACE_MILLIS = 10_000;
@@ -121,7 +122,10 @@ final class PermitLease {
     allowed = usingLocalShare ? Math.min(allowed, fallbackShare()) : 0;
   }
 
-  /** Returns whether the reserved permit is usable. In an outage it is part of the local share. */
+  /**
+   * Returns whether the reserved permit is usable. In an outage, that requires this process's share
+   * of the limit to be at least two.
+   */
   boolean leavesRoomFor(PermitLease reserve) {
     return !reserve.usingLocalShare || share() > 1;
   }
@@ -139,7 +143,7 @@ final class PermitLease {
     return usingLocalShare || !lastReply.foregroundWaiting();
   }
 
-  /** Returns whether a report is in progress that may bring more permits. */
+  /** Returns whether the store has yet to answer a request that may bring more permits. */
   boolean isAwaitingReply() {
     return reportInProgress && !usingLocalShare;
   }
@@ -176,7 +180,7 @@ final class PermitLease {
     reportDue = true;
   }
 
-  /** Reports immediately, and falls back on the local share unless the store replies promptly. */
+  /** Probes the store, and uses this process's share of the permits unless it replies promptly. */
   void suspectOutage() {
     if (usingLocalShare || outageSuspected) {
       return;
@@ -190,7 +194,8 @@ final class PermitLease {
                 () -> {
                   if (replies == before) {
                     outageSuspected = false;
-                    // Only a report can end the fallback, and an idle lease schedules none.
+                    // Only a reply from the store ends the fallback, and an idle lease would send
+                    // no request.
                     reportDue = true;
                     fallBack(UNREACHABLE);
                   }
@@ -198,7 +203,6 @@ final class PermitLease {
         OUTAGE_PROBE_TIMEOUT_NANOS);
   }
 
-  /** See {@link LoadLimiter#leave}. */
   void leave(boolean permanently, CompletableFuture<Boolean> done) {
     leaving |= permanently;
     if (unsupported || !(isRegistered || reportInProgress)) {
@@ -211,8 +215,8 @@ final class PermitLease {
   }
 
   /**
-   * Returns whether to report now. Known demand is not repeated, because the store sends a
-   * notification when permits become free.
+   * Returns whether to send this process's demand for permits to the store now. Known demand is not
+   * repeated, because the store sends a notification when permits become free.
    */
   boolean needsReport(int running, int foreground, int wanted) {
     if (reportInProgress || unsupported || (engine.isClosed() && pendingLeaves.isEmpty())) {
@@ -278,7 +282,7 @@ final class PermitLease {
                     onFailure(lastTry);
                   }
                   if (!stops.isEmpty() && pendingLeaves.isEmpty() && isIdle()) {
-                    // Another report would join the fleet again.
+                    // Another request would register this process with the limit again.
                     reportDue = false;
                     deactivate();
                   } else if (engine.isClosed()) {
@@ -336,7 +340,10 @@ final class PermitLease {
     onPeerWaitTokens.accept(answer.waits());
   }
 
-  /** Retries a failed report once before falling back, because the permits are still valid. */
+  /**
+   * Handles a failed permit request. The first failure is retried immediately. After that, a
+   * process that needs permits falls back on its share of the limit.
+   */
   private void onFailure(boolean lastTry) {
     lastReportFailed = !isIdle();
     if (!lastTry) {

@@ -57,7 +57,7 @@ public final class TimeoutBalance {
     }
   }
 
-  /** Returns whether the wasted time is recent, and rounds to at least this many timeouts. */
+  /** Returns whether the balance has not expired, and rounds to at least this many timeouts. */
   public boolean reaches(int timeouts) {
     return Math.round(netTimeouts) >= timeouts && isRecent();
   }

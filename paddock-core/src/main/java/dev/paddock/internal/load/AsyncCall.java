@@ -16,8 +16,9 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that does not block. Its steps and its future's callbacks run on the executor, never on a
- * thread of the store or of a timer.
+ * A call that does not block. Its steps and its future's callbacks run on the executor, to keep
+ * them off store and timer threads. Only if the executor rejects a task is the future completed
+ * inline.
  */
 public final class AsyncCall<K, V> extends Call<K, V> {
   private final Executor executor;

@@ -37,7 +37,7 @@ final class BatchPermit<K, V> {
             outcome -> serial.execute(() -> onPermit(outcome)));
   }
 
-  /** Returns null if the loads need no permit. */
+  /** Creates the permit request for a batch. Returns null if its loads need no permit. */
   static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
     List<Permit.KeyDemand> claims = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {

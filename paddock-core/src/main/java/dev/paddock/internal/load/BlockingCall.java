@@ -163,7 +163,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     return result();
   }
 
-  /** Runs steps until there is an answer; the others are dropped. */
+  /** Runs queued steps until the call ends, and drops the rest. */
   private void runOldestFirst(Mail newest) {
     Mail oldest = reversed(newest);
     try {

@@ -203,7 +203,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     return part.result;
   }
 
-  /** Stops loading. Keys whose batch has not started pass to other callers. */
+  /** Starts no more batches. Other callers take over the keys that are not in a batch yet. */
   public void leave() {
     List<KeyLoad<K, V>> given;
     lock.lock();

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * One caller's read of one key. Its answer, timeout or interrupt affects no other caller.
  *
  * <p>Loaders, fallbacks and decoding run in the caller's <em>context</em>: its own thread if it
- * blocks, and otherwise the executor.
+ * blocks, and otherwise the executor. A caller <em>leaves</em> when it stops waiting, for any
+ * reason.
  */
 public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
@@ -66,7 +67,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Links the calls that share a read. Written by {@code ReadCoalescer}. */
   public @Nullable Call<K, V> nextInBatch;
 
-  /** The near cache's stamp from before the first read. Written by {@code ReadPath}. */
+  /** The key's near cache invalidation counter before the first read. Set by {@code ReadPath}. */
   public long nearStamp;
 
   /** Whether the call has been counted as a miss. Written by {@code ReadPath}. */
@@ -75,7 +76,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Whether the call has waited for a load or a permit. Written by {@link Callers}. */
   public volatile boolean waited;
 
-  /** Ends the wait of a caller that has left, from any thread. Written by {@link Callers}. */
+  /** Ends the wait of a cancelled or released caller, on any thread. Set by {@link Callers}. */
   volatile @Nullable Runnable onLeft;
 
   /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
@@ -102,7 +103,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
             : nested ? LoadStack.permits() : List.of();
   }
 
-  /** Reports an avoided load if the call has missed or waited. Returns false for a plain hit. */
+  /**
+   * Reports an avoided load if the call has missed or waited, unless it is a {@link ClaimCall}.
+   * Returns false if the call should be reported as a hit instead.
+   */
   public boolean reportAvoidedLoad(CacheEvents events) {
     // A ClaimCall's caller reports its own events, because it may still reject the value.
     boolean claims = this instanceof ClaimCall;
@@ -126,7 +130,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return startNanos - claimant.waitedNanos();
   }
 
-  /** Returns the context to restore around a loader that runs on the executor. */
+  /** Returns the caller's thread-local state, to restore around a loader on the executor. */
   CallerContext context() {
     return context;
   }
@@ -172,11 +176,11 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return timers;
   }
 
-  /** A piece of work in the caller's context. */
+  /** A task that runs on the caller's behalf, such as a loader, a fallback or decoding. */
   public interface Step {
     void run();
 
-    /** Called instead of {@link #run} if the caller left before it could run. */
+    /** Called instead of {@link #run} if the call ends before the step can run. */
     default void dropped() {}
 
     /** Returns whether the caller gets an answer even if {@link #run} throws. */
@@ -185,13 +189,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     }
   }
 
-  /** Schedules a step in the caller's context. Returns false if the caller has left. */
+  /**
+   * Runs a step on a blocked caller's thread, on the executor for an asynchronous caller, or inline
+   * for a {@link ClaimCall}. Returns false if the call has ended or the step is rejected.
+   */
   public abstract boolean execute(Step step);
 
   /** Completes the call, unless it has already ended. */
   public abstract void answer(Lookup<V> result);
 
-  /** As {@link #answer}, for a step that runs in the caller's context already. */
+  /** Completes the call from within one of its {@link Step steps}, without switching threads. */
   public void answerInline(Lookup<V> result) {
     answer(result);
   }
@@ -205,7 +212,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */
   public void onWaitStarted() {}
 
-  /** Called when the call ends without the lease. The reply is null if the store gave none. */
+  /** Ends a {@link ClaimCall} without a value or a lease. The reply is null if there was none. */
   void onNotGranted(@Nullable AcquireReply reply) {}
 
   /** Fails the call with another load's original exception. Returns false if unsupported. */
@@ -219,17 +226,18 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /**
-   * Returns the loader that refreshes the key after this caller has left. A bulk read's background
-   * batch then waits for this key, so the flight must either run the loader or skip the key.
+   * Returns the loader that refreshes the key once this caller no longer waits. A bulk read's
+   * background batch then waits for this key, so the flight must either run the loader or skip the
+   * key.
    */
   public @Nullable Loader<K, V> backgroundLoader() {
     return loader;
   }
 
-  /** Returns whether the caller has left or has its answer. */
+  /** Returns whether the call has been answered, has failed or has been cancelled. */
   public abstract boolean hasEnded();
 
-  /** Returns whether a load in this caller's context blocks the caller itself. */
+  /** Returns whether the caller's thread blocks until the call ends. */
   public abstract boolean blocks();
 
   /** Returns the entry whose tags this call has already found valid, if any. */
@@ -293,7 +301,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         && canUse(policy, entry);
   }
 
-  /** Returns the context to restore around a loader that runs as a step of this call. */
+  /** Returns the thread-local state to restore around the loader. A blocking call needs none. */
   CallerContext stepContext() {
     return blocks() ? CallerContext.NONE : context;
   }

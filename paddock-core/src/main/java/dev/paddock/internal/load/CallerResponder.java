@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways in which a flight ends a caller's wait: with a value, with a failure, or by sending it
- * to another flight. Has no state, and runs in the flight's serialized tasks.
+ * Ends the waits of a {@link Flight}'s callers: with a value, with a failure, or by sending it to
+ * another flight. Has no state, and runs in the flight's serialized tasks.
  */
 final class CallerResponder<K, V> {
   private final FlightTable<K, V> table;
@@ -79,7 +79,7 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /** Answers a caller that has used up its {@code maxWait}, on a running or a queued load. */
+  /** Handles a caller that has exceeded {@code maxWait}: it loads, gets a fallback, or fails. */
   void afterMaxWait(Call<K, V> call, boolean queued, Duration retryAfter) {
     if (call.isFromBatch()) {
       call.makeDirect();
@@ -98,8 +98,8 @@ final class CallerResponder<K, V> {
   }
 
   /**
-   * Ends the waits for a queued load that {@link WaitPolicy#stopsWaitingForPermit} considers
-   * futile.
+   * Ends waits for a permit when loads keep timing out; see {@link
+   * WaitPolicy#stopsWaitingForPermit}.
    */
   void endFutileWaits() {
     for (Call<K, V> call : callers.all()) {
@@ -110,7 +110,7 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /** Lets callers read the key again. */
+  /** Ends the callers' waits, and restarts their calls. */
   void startOver(List<Call<K, V>> calls) {
     for (Call<K, V> call : calls) {
       callers.endWait(call, WaitEnd.ANSWERED);
@@ -119,9 +119,10 @@ final class CallerResponder<K, V> {
   }
 
   /**
-   * Applies the {@link WaitPolicy} after other flights' loads have ended without storing a value.
+   * Decides whether each caller keeps waiting, loads or fails, after the loads that it waited for
+   * have ended without storing a value.
    *
-   * @param tally how those loads have ended; see {@link UnstoredOutcome}
+   * @param tally the number of loads per outcome, as {@link UnstoredOutcome#countIn} decodes it
    * @param granted whether this flight has the lease now, so that one caller can load here
    */
   void onOtherLoadsStoredNothing(long tally, long loadNanos, boolean granted) {
@@ -150,7 +151,7 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /** Lets the callers of a finished flight retry together, or load for themselves. */
+  /** Lets the waiters of a failed load retry together, or {@linkplain #redirect redirects} them. */
   void afterFailure(
       LoadAttempt<K, V> load, @Nullable UnstoredOutcome ending, List<Call<K, V>> waiters) {
     waiters.forEach(call -> callers.endWait(call, WaitEnd.FAILED));

@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The callers that share a flight, and their timeouts. Confined to the flight's serialized tasks.
  *
- * <p>A caller is <em>covered</em> if it arrived before the latest lease request or load began, so
- * the result is new enough for it. Any other caller is <em>late</em>.
+ * <p>A caller is <em>early</em> if it arrived before the latest lease request or load began, so the
+ * result is new enough for it. Any other caller is <em>late</em>.
  */
 final class Callers<K, V> {
   private static final long NOT_WAITING = Long.MIN_VALUE;
 
-  /** The timers of one caller. Its call carries them from flight to flight. */
+  /** The timers of one caller, which its {@link Call} keeps when it moves to another load. */
   static final class Timers {
     private long waitingSinceNanos = NOT_WAITING;
     private WaitTimer.@Nullable Wait maxWait;
@@ -71,7 +71,7 @@ final class Callers<K, V> {
     late.clear();
   }
 
-  /** Moves a covered caller to the front, where it is the first to be asked to load. */
+  /** Moves a caller to the head of the list, so that it is the first to be asked to load. */
   void putFirst(Call<K, V> leader) {
     List<Call<K, V>> before = covered();
     covered.clear();
@@ -91,7 +91,7 @@ final class Callers<K, V> {
     return List.copyOf(late);
   }
 
-  /** Returns a mutable copy, with the covered callers first. */
+  /** Returns all callers in a new, mutable list, with the late arrivals last. */
   List<Call<K, V>> all() {
     List<Call<K, V>> all = new ArrayList<>(covered.size() + late.size());
     covered.forEach(all::add);

@@ -16,7 +16,10 @@ import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The call behind a {@link Claim}. Its steps contain no user code, so they run inline. */
+/**
+ * A call whose caller has read the cache itself, and runs any load itself, as in an adopted cache.
+ * The caller sees it as a {@link Claim}. Its steps contain no user code, so they run inline.
+ */
 public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** A stand-in loader that hands the load to the caller as a {@link GrantedLoad}. */
   record GrantingLoader<K, V>(
@@ -81,7 +84,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return true;
   }
 
-  /** Tells the caller to claim again itself, so that many waiters can do so in parallel. */
+  /** Ends the wait, so that each caller requests its own load on its own thread, in parallel. */
   @Override
   boolean tryLoadAlone() {
     onNotGranted(null);

@@ -68,10 +68,10 @@ final class CurrentLease {
   }
 
   /**
-   * Gives the lease back.
+   * Stops using the lease, and releases it in the store unless it is borrowed.
    *
-   * @param ending what waiters in other processes learn about the load, if anything
-   * @param coolDownMillis the failure backoff to start if there is no ending
+   * @param ending why the load stored nothing, for waiters in other processes; null to omit that
+   * @param coolDownMillis the failure backoff to start if {@code ending} is null
    */
   void release(@Nullable UnstoredOutcome ending, long coolDownMillis) {
     FillLease held = lease;

@@ -31,11 +31,11 @@ final class FillLease {
 
   private enum State {
     HELD,
-    /** Reported as lost by the local clock. Renewal continues. */
+    /** The lease has expired, or is about to, by the local clock. Renewal continues. */
     EXPIRED,
-    /** The store has confirmed the loss. */
+    /** The store has refused a renewal. */
     LOST,
-    /** Given up here: filled, released or abandoned. Terminal. */
+    /** This process has stopped renewing and monitoring the lease. Terminal. */
     ENDED
   }
 
@@ -104,7 +104,6 @@ final class FillLease {
     this.validUntilNanos = sentNanos + leaseMillis * 1_000_000L;
   }
 
-  /** Starts the renewal and expiry timers. */
   void start() {
     lock.lock();
     try {
@@ -270,7 +269,7 @@ final class FillLease {
     }
   }
 
-  /** Returns whether the lease ever expired by the local clock. */
+  /** Returns whether the local expiry timer has ever reported the lease as lost. */
   boolean expiredLocally() {
     return expiredLocally;
   }

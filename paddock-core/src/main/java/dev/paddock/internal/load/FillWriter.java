@@ -187,7 +187,7 @@ final class FillWriter {
                     key, lease.owner, lease.epoch, millis, graceMillis(lease.leaseMillis()), note),
         (outcome, error) -> {
           if (outcome == ExtendOutcome.INVALIDATED) {
-            // The note was not stored, so release the lease to wake the waiters.
+            // The waiters cannot see the new status, so release the lease to wake them.
             releaseEarly(key, lease.owner);
           }
           done.complete(outcome == ExtendOutcome.EXTENDED);

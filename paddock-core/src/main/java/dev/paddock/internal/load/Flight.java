@@ -52,7 +52,7 @@ public final class Flight<K, V> {
   private final Acquisition<K, V> acquisition;
   private final LoadSupervisor<K, V> supervisor;
 
-  /** Times out the wait for admission, a backoff, or the pause after {@link #yieldLease}. */
+  /** Limits the wait for {@link #admission}, a backoff, or the pause after {@link #yieldLease}. */
   private final RestartableTimer timer;
 
   private volatile FlightState state = FlightState.NEW;
@@ -182,7 +182,7 @@ public final class Flight<K, V> {
     return load != null && state.expectsResult() ? load.elapsedNanos() : 0;
   }
 
-  /** Returns whether the loader is still running after the flight has abandoned it. */
+  /** Returns whether the load was abandoned while its loader was still running. */
   public boolean isOverdue() {
     return state == FlightState.ABANDONED && !supervisor.isDeferred();
   }
@@ -297,7 +297,7 @@ public final class Flight<K, V> {
     timeouts.startSoft(call);
   }
 
-  /** Removes a caller at its soft or hard timeout. The load continues, and its value is stored. */
+  /** Removes a caller at its soft or hard timeout, without cancelling this flight's own load. */
   private void onLoadTimeout(Call<K, V> call) {
     callers.remove(call);
     callers.endWait(call, WaitEnd.TIMED_OUT);
@@ -434,7 +434,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** Gives up a load that got no permit, and fails its callers. */
+  /** Gives up a load that got no permit. Callers get a stale value, a fallback or an exception. */
   void onLoadRefused() {
     supervisor.end(false);
     cache.events().loadRefused(key);
@@ -456,7 +456,7 @@ public final class Flight<K, V> {
     state = FlightState.FILLING;
   }
 
-  /** Makes room for another load of the key, although this one's result may still come. */
+  /** Lets another load of the key start, although this load may still return a result. */
   void abandon() {
     lease.stopRenewing();
     supervisor.end(false);
@@ -489,7 +489,7 @@ public final class Flight<K, V> {
     List<Call<K, V>> served = state == FlightState.FILLING ? callers.covered() : List.of();
     for (Call<K, V> call : finish()) {
       if (loading && load != null && load.blocksThreadOf(call)) {
-        // Its thread is inside the loader; it gets what the loader returns.
+        // This caller's thread is running the loader, so it still gets the loader's result.
         state = FlightState.ABANDONED;
         callers.addLate(call);
         callers.coverAll();

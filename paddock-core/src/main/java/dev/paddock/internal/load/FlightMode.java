@@ -18,7 +18,7 @@ enum FlightMode {
   IN_DOUBT,
   /** One caller's extra load after {@code maxWait}, as {@code Otherwise.LoadDegraded} requests. */
   DEGRADED,
-  /** One caller's own load, without a lease; nothing is shared or stored. */
+  /** A load without a lease. No further caller can join it, and nothing is stored. */
   PRIVATE,
   /** One caller's early refresh of an adopted value, which ends unless it gets the lease. */
   REFRESH;

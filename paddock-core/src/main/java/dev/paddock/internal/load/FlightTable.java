@@ -52,7 +52,7 @@ public final class FlightTable<K, V> {
           .partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
   private final Map<StoreKey, Flight<K, V>> joinable = new ConcurrentHashMap<>();
 
-  /** The flights that only {@link NextAttempt#isInProcess in-process} calls join. */
+  /** The flights of calls that {@linkplain NextAttempt#isInProcess avoid the store}. */
   private final Map<StoreKey, Flight<K, V>> inProcess = new ConcurrentHashMap<>();
 
   /** All flights by ID. They are sorted so that closing is deterministic. */
@@ -114,7 +114,10 @@ public final class FlightTable<K, V> {
     return flight != null && flight.isMissKnown();
   }
 
-  /** Adds calls to their key's flight. {@code missing} means that a read has just missed. */
+  /**
+   * Adds calls to their key's flight, or starts separate loads for those that must not wait. {@code
+   * missing} means that a read has just missed.
+   */
   public void joinOrStart(List<Call<K, V>> calls, boolean missing) {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
@@ -173,7 +176,7 @@ public final class FlightTable<K, V> {
     return true;
   }
 
-  /** Starts an adopted value's early refresh. Callers that miss wait for its lease instead. */
+  /** Starts an adopted value's early refresh, in a flight that other callers cannot join. */
   public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
     call.startRefreshing(null);
     begin(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
@@ -201,7 +204,7 @@ public final class FlightTable<K, V> {
     loadAlone(call, FlightMode.PRIVATE);
   }
 
-  /** Lets a call that has waited in vain run its own load, which is stored like any other. */
+  /** Lets a call stop waiting and run its own load, whose value can still be stored. */
   void loadWithoutWaiting(Call<K, V> call) {
     if (!call.tryLoadAlone()) {
       call.nextAttempt.forceIfRefresh();
@@ -357,7 +360,7 @@ public final class FlightTable<K, V> {
     return joinable.get(key) == flight || inProcess.get(key) == flight;
   }
 
-  /** Detaches every key that has a flight and passes the test. */
+  /** Calls {@link #detach(StoreKey)} for every matching key that has a flight. */
   public void detachAll(Predicate<StoreKey> test) {
     all.values().stream().map(Flight::key).filter(test).forEach(this::detach);
   }

@@ -211,7 +211,7 @@ public final class GrantedLoad<K, V> implements Grant {
     attempt.supervisor.deferFill(attempt, delay.toNanos());
   }
 
-  @SuppressWarnings("unchecked") // V is Object in every cache whose claims store values.
+  @SuppressWarnings("unchecked") // V is Object in every cache that stores values through a Grant.
   private V cast(Object value) {
     return (V) value;
   }

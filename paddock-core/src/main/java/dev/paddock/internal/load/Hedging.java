@@ -57,10 +57,10 @@ final class Hedging<K, V> {
 
   private @Nullable Holder holder;
 
-  /** Whether the store has refused a takeover of the current holder's lease. */
+  /** Whether the store has refused to let this flight take over the current holder's lease. */
   private boolean takeoverRefused;
 
-  /** The lease that a transaction takes over without waiting. */
+  /** The lease that an {@link FlightMode#IN_DOUBT} load takes over without waiting. */
   private @Nullable AcquireReply leaseToTakeOver;
 
   private LeaseTerms leaseTerms = LeaseTerms.NONE;
@@ -95,7 +95,7 @@ final class Hedging<K, V> {
     this.serial = serial;
   }
 
-  /** Chooses the caller that runs the load, if it is a hedge or follows another load. */
+  /** Chooses which waiter runs a hedged load or a retry. */
   void chooseLeader() {
     if (policy.isAdaptive() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
       callers.coverAll();
@@ -103,7 +103,7 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Returns the note for the next lease request, and the lease to take over, if any. */
+  /** Returns the load status to send with the next lease request, and any lease to take over. */
   LeaseTerms nextLeaseTerms(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
     if (leaseToTakeOver != null) {
       long encoded = policy.loadNoteFor(callers.all().get(0), 0).encode();
@@ -195,8 +195,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Notifies waiters that the loaded value awaits a commit. The same command extends the lease for
-   * the whole wait, because a large transaction would otherwise renew thousands of leases.
+   * Notifies waiters that the loaded value awaits a commit, unless the commit comes quickly. The
+   * same command extends the lease for the whole wait, because a large transaction would otherwise
+   * renew thousands of leases.
    */
   void onCommitPending(@Nullable FillLease lease, long waitNanos) {
     LoadAttempt<K, V> deferred = load;
@@ -429,7 +430,7 @@ final class Hedging<K, V> {
     load = null;
   }
 
-  /** Adds the load to each waiter's history after its caller was interrupted or left. */
+  /** Adds the load to each waiter's history after its caller was interrupted or gave it up. */
   void onLeaderLeft() {
     FillLease lost = ownedLease;
     if (lost != null) {

@@ -30,7 +30,7 @@ public final class KeysInDoubt {
   private final String cacheName;
   private final ConfirmLoads setting;
 
-  /** When this process last noticed an unseen delete of each key. */
+  /** When this process last noticed that each key had been deleted without Paddock. */
   private final LruMap<StoreKey, Long> deletes = new LruMap<>(MAX_KEYS);
 
   private final AtomicBoolean anyNoticed = new AtomicBoolean();
@@ -58,7 +58,7 @@ public final class KeysInDoubt {
     suggestedSetting = always;
   }
 
-  /** Returns the text for the log and the report, or null if no unseen delete has been noticed. */
+  /** Returns advice about keys that are deleted without Paddock, or null if none was noticed. */
   public @Nullable String unseenDeleteMessage() {
     if (!anyNoticed.get()) {
       return null;

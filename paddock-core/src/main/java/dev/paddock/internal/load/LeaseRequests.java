@@ -41,7 +41,7 @@ final class LeaseRequests<K, V> {
   /** The owner ID that all polls of one wait use. It is cleared by a grant or a reset. */
   @Nullable String owner;
 
-  /** The tag markers as of the latest grant; null if the cache uses none. */
+  /** The tags' versions, read just before the latest load; null if the cache uses no markers. */
   volatile @Nullable MarkerSnapshot markers;
 
   /** Whether the callers may load without waiting if the next reply finds the lease taken. */
@@ -142,7 +142,7 @@ final class LeaseRequests<K, V> {
         });
   }
 
-  /** Reads the tag markers that a stored value needs. A failure counts as an outage. */
+  /** Reads the tag versions to store with the loaded value. A failure counts as an outage. */
   private void readMarkers(
       List<Call<K, V>> calls,
       AcquireRequest request,
@@ -167,7 +167,10 @@ final class LeaseRequests<K, V> {
     table.cache.entries().snapshot(tags, done);
   }
 
-  /** Returns whether the request expired while it was queued on a healthy connection. */
+  /**
+   * Returns whether to resend a request that missed its deadline while queued on a healthy
+   * connection. The next request gets a longer deadline.
+   */
   boolean shouldResend(AcquireReply reply) {
     if (reply.status() != AcquireReply.Status.TOO_LATE || !gateway.isOverdue(sentNanos)) {
       return false;
@@ -191,7 +194,7 @@ final class LeaseRequests<K, V> {
     // baseline then, or that failure would be counted twice.
     boolean overtook = before < 0 && table.writer.isReportingOutcome(key);
     outcomeCounter = isHeld(reply) && !overtook ? reply.tally() : -1;
-    // The tally can shrink, because older Paddock versions reset it when they take the lease.
+    // The counter can shrink, because older Paddock versions reset it when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));
     releasesSeen = grown > 0 ? -1 : releasesSeen;
@@ -273,7 +276,7 @@ final class LeaseRequests<K, V> {
     return holderUntilNanos - engine.env().nanoTime();
   }
 
-  /** Ends this acquisition; the next request starts a new one. */
+  /** Forgets the owner ID and the releases seen, so that the next request starts a new wait. */
   void reset() {
     owner = null;
     releasesSeen = 0;

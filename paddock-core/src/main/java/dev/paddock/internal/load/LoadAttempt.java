@@ -82,13 +82,13 @@ final class LoadAttempt<K, V> {
   /** Completes, with the fill's outcome if there is one, when the flight has used the result. */
   final CompletableFuture<@Nullable FillOutcome> settled = new CompletableFuture<>();
 
-  /** Whether its flight has left the table, so that a clear no longer finds it. */
+  /** Whether the flight was removed from the {@link FlightTable}, so that writes cannot find it. */
   volatile boolean unregistered;
 
   /** Whether this process has changed the key since the load began. */
   volatile boolean detached;
 
-  /** The caller in whose context the loader runs; null if it runs on the executor. */
+  /** The caller that runs the loader; null for a background load or a cache with load timeouts. */
   @Nullable Call<K, V> leader;
 
   /** The call that supplies the loader and the options. */
@@ -131,11 +131,11 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * Gives the load to the first caller that is still there, else to the background.
+   * Starts the loader of the first caller that still waits, or else the background loader.
    *
    * @param onEnd runs on the thread where the loader ended
-   * @param onLeaderLeft runs if the leader leaves before its loader starts
-   * @return false if nobody can load
+   * @param onLeaderLeft runs if the chosen call ends before its loader starts
+   * @return false if no loader could be started
    */
   boolean dispatch(
       List<Call<K, V>> callers,
@@ -243,7 +243,7 @@ final class LoadAttempt<K, V> {
   }
 
   /** Returns whether a cache uses this load's engine, and may therefore share its keys. */
-  @SuppressWarnings("ReferenceEquality") // An engine has one context.
+  @SuppressWarnings("ReferenceEquality") // EngineContexts are compared by identity.
   boolean belongsTo(CacheParts<?, ?> other) {
     return cache.engine() == other.engine();
   }
@@ -313,7 +313,7 @@ final class LoadAttempt<K, V> {
         : cache.policy().mayShare(markers, fill.entry().tags(), fill.entry().loadStartMillis());
   }
 
-  /** Returns whether a caller may get the result of this load, which has not failed. */
+  /** Returns whether a waiter may be given the result of this successful load. */
   boolean isSharedWith(Call<K, V> call) {
     boolean plain = !call.hasClaimant() && !requireNonNull(loadingCall).hasClaimant();
     return isCacheable()
@@ -371,7 +371,7 @@ final class LoadAttempt<K, V> {
         ttl.hardMillis());
   }
 
-  /** Completes with what the store holds now, or with null if it fails. */
+  /** Reads the key from the store again. The future completes with null if the read fails. */
   CompletableFuture<@Nullable ReadReply> readAgain() {
     CompletableFuture<@Nullable ReadReply> read = new CompletableFuture<>();
     Gateway gateway = cache.engine().gateway();

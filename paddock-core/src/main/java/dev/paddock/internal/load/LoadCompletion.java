@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * The last stage of a {@link Flight}: stores the result of one load or releases its lease, and
  * decides who is served, who retries and who loads alone. Runs in the flight's serialized tasks.
  *
- * <p>Covered callers are older than the load, so its value is new enough for them. A late caller
- * may have come after an invalidation. It needs <em>proof</em> that there was none: the reply to a
- * command that was sent after it came.
+ * <p>The value is new enough for callers that arrived before the load began. A later caller may
+ * have arrived after an invalidation. It normally needs the store to confirm that there was none,
+ * in reply to a command that was sent after the caller arrived.
  */
 final class LoadCompletion<K, V> {
   /** The minimum pause between two refreshes whose values cannot be stored. */
@@ -41,7 +41,7 @@ final class LoadCompletion<K, V> {
   private final LoadAttempt<K, V> load;
   private final Call<K, V> loadingCall;
 
-  /** The late callers that arrived before the fill or the lease check was sent. */
+  /** The callers that arrived during the load, before the fill or the lease check was sent. */
   private final Set<Call<K, V>> awaitingProof = new HashSet<>();
 
   LoadCompletion(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
@@ -63,7 +63,7 @@ final class LoadCompletion<K, V> {
     boolean shared = load.isSharedWith(loadingCall);
     boolean countsAsUnstored = !shared && parts.mode().countsForWaiters();
     if (countsAsUnstored && deferred) {
-      // The transaction rolled back, which counts as a failed load.
+      // The put that awaited a commit was dropped, as in a rollback. Count that as a failed load.
       lease.release(UnstoredOutcome.FAILED, 0);
       parts.answers().afterFailure(load, UnstoredOutcome.FAILED, flight.finish());
       return false;
@@ -148,7 +148,7 @@ final class LoadCompletion<K, V> {
     }
   }
 
-  /** Ends the flight. Callers for whom its value may be too old read again. */
+  /** Ends the flight and answers its callers. Those for whom the value may be too old retry. */
   private void answerCallers(boolean proven) {
     if (flight.state() == FlightState.DONE) {
       return;
@@ -182,7 +182,7 @@ final class LoadCompletion<K, V> {
     parts.answers().startOver(again);
   }
 
-  /** Settles a load whose loader has thrown. */
+  /** Releases the lease of a failed load, and decides which callers fail and which retry. */
   void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();

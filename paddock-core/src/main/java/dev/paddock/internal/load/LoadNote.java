@@ -5,7 +5,8 @@
 package dev.paddock.internal.load;
 
 /**
- * What the holder of a lease tells waiters about its load. The store keeps it as one number.
+ * The status of a load, which the lease holder publishes so that waiters can tell when it is
+ * overdue. The store keeps it as one number, the lease's <em>note</em>.
  *
  * @param usualMillis how long such a load usually takes; 0 if that is unknown
  * @param hedges how many loads of the key were overdue before this one started

@@ -57,7 +57,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   List<Permit> callerPermits = List.of();
 
-  /** Null if the load bypasses the cache. */
+  /** The attempt that started this run; null if the load bypasses the cache. */
   @Nullable LoadAttempt<K, V> attempt;
 
   LoadRun(
@@ -83,7 +83,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     if (permits != null && !permits.tryTakePermit(loader)) {
       giveUp();
     } else if (loader instanceof BulkLoad) {
-      // Only joins a batch, which sets up the context when it runs.
+      // This only adds the key to a batch, which restores the caller's thread-local state itself.
       load();
     } else {
       context.run(
@@ -202,7 +202,6 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return storeKey;
   }
 
-  /** Returns whether the loader has called {@link #skipCaching}. */
   boolean isSkipped() {
     return skipped;
   }

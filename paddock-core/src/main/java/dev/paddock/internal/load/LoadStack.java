@@ -53,7 +53,7 @@ public final class LoadStack {
     return frame == null ? List.of() : frame.permits;
   }
 
-  /** Runs a task whose cache calls may borrow those permits that are not yet released. */
+  /** Runs a task whose cache calls may borrow the given permits, unless they were released. */
   static void runWith(List<Permit> permits, Runnable task) {
     List<Permit> live = Permit.union(List.of(), permits);
     if (permits().containsAll(live)) {

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the callers of one flight leave at {@code softLoadTimeout} and {@code hardLoadTimeout}. */
+/** Ends callers' waits at {@code softLoadTimeout} and {@code hardLoadTimeout}. */
 final class LoadTimeouts<K, V> {
   private final FlightTable<K, V> table;
   private final Callers<K, V> callers;
@@ -36,7 +36,7 @@ final class LoadTimeouts<K, V> {
     }
   }
 
-  /** Starts the soft timeout; false if there is none or the caller has no stale value. */
+  /** Starts the soft timeout. Returns false if none is set or the caller has no stale value. */
   boolean startSoft(Call<K, V> call) {
     Duration soft = table.cache.config().softLoadTimeout();
     if (soft == null || call.staleFallback() == null) {

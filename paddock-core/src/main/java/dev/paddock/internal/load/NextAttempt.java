@@ -27,7 +27,7 @@ public final class NextAttempt {
     this.forced = refresh;
   }
 
-  /** Returns whether reading the key again would be of no use. */
+  /** Returns whether the next attempt skips the GET, because it could not answer the call. */
   public boolean skipsRead() {
     return forced || storeFailed || unusable != null || missExpected;
   }
@@ -51,7 +51,7 @@ public final class NextAttempt {
     forced = refresh;
   }
 
-  /** A stored entry that the call could not use, and that its load is to replace. */
+  /** Returns the stored entry that the call could not use and its load will replace, if any. */
   @Nullable StoredEntry unusable() {
     return unusable;
   }
@@ -60,12 +60,12 @@ public final class NextAttempt {
     unusable = entry;
   }
 
-  /** Sets whether the load that the call has waited for stored nothing. */
+  /** Sets whether the next attempt skips the GET, because the awaited load stored nothing. */
   void expectMiss(boolean expected) {
     missExpected = expected;
   }
 
-  /** Returns whether a command has failed for this call, which then skips the store. */
+  /** Returns whether the call skips the store, after a failure or {@link #stayInProcess}. */
   boolean hasStoreFailed() {
     return storeFailed;
   }

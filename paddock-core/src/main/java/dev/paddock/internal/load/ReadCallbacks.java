@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The callbacks through which a flight hands callers back to the read path. */
 public interface ReadCallbacks<K, V> {
-  /** Uses an entry that the store considers fresh. Runs in the caller's context. */
+  /** Checks and serves an entry that the store considers fresh. Runs as a {@link Call.Step}. */
   void useAcquired(Call<K, V> call, @Nullable StoredEntry entry);
 
-  /** Uses an old entry that the caller accepts. Runs in the caller's context. */
+  /** Serves a stale entry that the caller accepts. Runs as a {@link Call.Step}. */
   void useStale(Call<K, V> call, StoredEntry entry);
 
   /** Repeats calls for one key that could not use the result they waited for. */

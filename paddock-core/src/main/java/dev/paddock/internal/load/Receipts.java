@@ -55,9 +55,9 @@ final class Receipts {
   }
 
   /**
-   * Adds the receipt to a fill.
+   * Returns the fill with a request for a {@linkplain Receipts receipt}, if it needs one.
    *
-   * @param awaited whether callers in this process wait for it
+   * @param awaited whether callers in this process wait for the load
    */
   FillRequest addTo(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
     if (setting == ConfirmLoads.NEVER
@@ -81,7 +81,7 @@ final class Receipts {
         fill.key(), fill.owner(), fill.entry(), fill.ttlMillis(), receipt, millis);
   }
 
-  /** Returns whether waiters must reload, because an unseen delete may have raced this load. */
+  /** Returns whether waiters must reload, as another client may have deleted the key mid-load. */
   private boolean needsConfirmation(LoadAttempt<?, ?> load) {
     return load.flight.mode == FlightMode.IN_DOUBT
         || load.reason == Reason.UNSEEN_DELETE

@@ -45,7 +45,10 @@ public final class RecentUnstoredLoads {
   record FailureTypes(List<String> names, boolean configurableAsOverload) {}
 
   private static final class KeyHistory {
-    /** When the bypass ends. If a load starts before then and fails, it is a repeated failure. */
+    /**
+     * When callers stop loading for themselves. The failure of a load that started before then
+     * counts as a repeated failure.
+     */
     long bypassUntilNanos;
 
     boolean bypassed;
@@ -101,13 +104,13 @@ public final class RecentUnstoredLoads {
     }
   }
 
-  /** Returns a test of whether a remembered key has since been given a value. */
+  /** Returns a supplier that becomes true once {@link #forget} removes the key's current entry. */
   BooleanSupplier watch(StoreKey key) {
     KeyHistory known = keys.get(key);
     return () -> known != null && known.hasValue;
   }
 
-  /** Returns a key's state for a new call. Calls keep an overload from expiring. */
+  /** Returns a key's state for a new call, and postpones the expiry of its overloaded state. */
   State onCall(StoreKey key) {
     return keys.get(key) == null ? State.NORMAL : update(key, this::onCall);
   }
@@ -122,10 +125,10 @@ public final class RecentUnstoredLoads {
   }
 
   /**
-   * Notes a load that has stored nothing, in any process.
+   * Records a load that has stored nothing, in any process.
    *
    * @param again whether one of its waiters has waited for another failed load before
-   * @param fromStore whether the store has reported it, perhaps after this process has noted it
+   * @param fromStore whether the store has reported it, perhaps after this process has recorded it
    *     itself
    */
   void onEnded(
@@ -151,7 +154,10 @@ public final class RecentUnstoredLoads {
         });
   }
 
-  /** Records a timeout in this process. Returns whether the key has just become overloaded. */
+  /**
+   * Records a local load that timed out or found its source unavailable. Returns whether the key
+   * has just become overloaded.
+   */
   boolean onTimeout(StoreKey storeKey, Claimant caller, Throwable failure, long loadNanos) {
     long now = env.nanoTime();
     return update(
@@ -172,8 +178,8 @@ public final class RecentUnstoredLoads {
   }
 
   /**
-   * Returns the latest timeout of a call's key, unless that came from another method. The caller
-   * still has to compare the arguments.
+   * Returns the latest timeout or connection failure of a call's key, or null if it may not apply
+   * to this call. The caller still has to compare the arguments.
    */
   Claim.@Nullable Failure failureFor(Call<?, ?> call) {
     Claimant caller = call.claimant();
@@ -192,12 +198,12 @@ public final class RecentUnstoredLoads {
         .orElse(null);
   }
 
-  /** Returns whether this process's latest load of a key has timed out. */
+  /** Returns whether the key's latest local load timed out or found its source unavailable. */
   boolean isTimingOut(StoreKey storeKey) {
     return keys.get(storeKey) != null && update(storeKey, key -> key.timeouts > 0);
   }
 
-  /** Notes this process's latest failed load of a key, for the warning. */
+  /** Records the exception types of a key's latest local failure, for {@link LoadWarnings}. */
   void onFailure(StoreKey storeKey, FailureTypes types) {
     update(storeKey, key -> key.failureTypes = types);
   }

@@ -4,12 +4,12 @@
  */
 package dev.paddock.internal.load;
 
-/** What a flight has found out about the store. */
+/** The store's health, as one {@link Flight} has observed it. */
 enum StoreCondition {
   HEALTHY,
   /** The store is out of memory. The next attempt tries it again. */
   FULL,
-  /** A command has failed, so the flight loads without the store. */
+  /** A command has failed or the callers avoid the store, so the flight loads without it. */
   FAILED;
 
   /** Returns whether the store is unusable, so that results and failures are kept locally. */

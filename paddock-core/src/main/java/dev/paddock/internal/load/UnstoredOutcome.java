@@ -23,7 +23,7 @@ enum UnstoredOutcome {
     this.weight = weight;
   }
 
-  /** Returns how many loads ended this way, given the tally's increase. */
+  /** Returns how many loads ended this way, given the increase of the store's counter. */
   long countIn(long amount) {
     return amount / weight % FAILED.weight;
   }

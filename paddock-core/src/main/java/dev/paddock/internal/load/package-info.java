@@ -20,9 +20,9 @@
  *   <li>{@code LoadAttempt} holds a load's options, {@code LoadRun} is the loader's context, and
  *       {@code LoadStack} detects recursion.
  *   <li>{@code Callers} and {@code HolderWatch} wait. {@code WaitPolicy}, {@code
- *       RecentUnstoredLoads} and {@code Hedging} apply the waiting rule, and {@code Fallbacks} and
- *       {@code LoadTimeouts} answer callers that get no fresh value. {@code LoadWarnings} logs slow
- *       and failing loads.
+ *       RecentUnstoredLoads} and {@code Hedging} decide how long, and {@code Fallbacks} and {@code
+ *       LoadTimeouts} answer callers that get no fresh value. {@code LoadWarnings} logs slow and
+ *       failing loads.
  *   <li>{@code BulkLoad} collects granted keys for one loader call. {@code CoalescedLoads} does the
  *       same for single reads within a time window.
  * </ul>
