@@ -319,8 +319,8 @@ public sealed interface CacheEvent {
   record InvalidationOverflow(String cache, String key, boolean cleared) implements CacheEvent {}
 
   /**
-   * A value counted as a miss because the marker of one of its tags, or of its cache, was evicted,
-   * expired or deleted. {@link Outdated} is reported too.
+   * A value counted as a miss because the invalidation record (marker) of one of its tags, or of
+   * its cache, was evicted, expired or deleted. {@link Outdated} is reported too.
    */
   record MarkerLost(String cache, String key) implements CacheEvent {}
 

@@ -26,8 +26,8 @@ public interface Codec<V> {
    *
    * @param payload the bytes, which the codec must not modify
    * @return the value, never null
-   * @throws RuntimeException if the payload cannot be decoded; it then counts as a miss, and the
-   *     next load replaces it
+   * @throws RuntimeException if the payload cannot be decoded; a {@link Cache} then counts it as a
+   *     miss, and the next load replaces it
    */
   V decode(byte[] payload);
 

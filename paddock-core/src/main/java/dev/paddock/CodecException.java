@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Thrown when a value cannot be encoded or decoded.
  *
  * <p>{@link Cache#put} throws it directly, and {@code get} wraps it in a {@link
- * LoadFailedException}. Decoding failures do not reach callers: they count as a miss and emit
- * {@link CacheEvent.Unreadable}.
+ * LoadFailedException}. In a {@code Cache}, decoding failures do not reach callers: they count as a
+ * miss and emit {@link CacheEvent.Unreadable}.
  */
 public class CodecException extends PaddockException {
   private static final long serialVersionUID = 1;

@@ -35,6 +35,6 @@ public enum ConfirmLoads {
    */
   ALWAYS,
 
-  /** Confirms no load, and leaves no extra key. */
+  /** Never repeats a load because of another client's delete, and writes no extra key. */
   NEVER
 }

@@ -8,7 +8,7 @@ package dev.paddock;
 public enum ExtensionOutcome {
   /** The lease was extended. */
   EXTENDED,
-  /** The lease was not extended because it has already ended. */
+  /** The lease was not extended because it was already lost, expired or released. */
   LOST,
   /** The store failed or timed out. The lease remains valid for the time already granted. */
   UNKNOWN

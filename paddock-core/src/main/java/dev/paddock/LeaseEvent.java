@@ -23,8 +23,8 @@ public sealed interface LeaseEvent {
   record Acquired(String name, long token, Duration waited) implements LeaseEvent {}
 
   /**
-   * A caller did not get the lease because someone else held it. Refusals after long waits mean
-   * that the work takes longer than {@code waitTime}.
+   * A caller did not get the lease because someone else held it. One slow holder or many short ones
+   * can use up its {@code waitTime}.
    *
    * @param name the name of the lock
    * @param waited how long the caller waited, including the request
@@ -89,7 +89,7 @@ public sealed interface LeaseEvent {
   record StoreFailed(String name, String operation, StoreException error) implements LeaseEvent {}
 
   /**
-   * A background release has finished. It follows an acquire or a release that got no reply.
+   * A background release has finished. It follows a failed acquire or release.
    *
    * @param name the name of the lock
    * @param owner the {@linkplain Lease#uniqueId() unique ID} of the lease

@@ -75,14 +75,14 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
       this(node, owner, token, remaining, clockOffset, error, null);
     }
 
-    /** Checks the values. */
+    /** Rejects a null node address or remaining time. */
     public Node {
       requireNonNull(node, "node");
       requireNonNull(remaining, "remaining");
     }
   }
 
-  /** Checks and copies the values. */
+  /** Rejects null values, and copies the list of nodes. */
   public LeaseInspection {
     requireNonNull(name, "name");
     requireNonNull(verdict, "verdict");

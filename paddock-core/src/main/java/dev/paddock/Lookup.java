@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Lookup<V>(State state, @Nullable V value, boolean stale) {
 
-  /** What the cache holds for a key. */
+  /** The kind of entry that the cache holds for a key. */
   public enum State {
     /** A value is cached. */
     PRESENT,

@@ -27,7 +27,7 @@ public final class Deadlines {
   /** No deadline is extended by more than this many timeouts. */
   private static final int MAX_EXTENSION = 60;
 
-  /** A timer this late means that the JVM was paused or starved. */
+  /** A timer that fires later than this indicates that the JVM was paused or starved of CPU. */
   private static final long PAUSE_NANOS = 50_000_000;
 
   private final Environment env;
@@ -54,7 +54,7 @@ public final class Deadlines {
     private long atNanos;
     private volatile int done;
 
-    /** Called if the deadline passes before {@link #finish} is called. */
+    /** Called when the deadline passes or is expired early, unless {@link #finish} came first. */
     protected abstract void expired();
 
     /** Returns how long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
@@ -119,7 +119,7 @@ public final class Deadlines {
       }
     }
 
-    /** Ticks several times per timeout, to notice a pause that ends just before a deadline. */
+    /** Schedules the next check, soon enough to notice a JVM pause that ends before a deadline. */
     private void schedule(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(PAUSE_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;

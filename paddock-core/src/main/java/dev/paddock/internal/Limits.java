@@ -13,7 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Validates options. Each check returns its value or throws IllegalArgumentException. */
+/** Limits and range checks for options. A failed check throws IllegalArgumentException. */
 public final class Limits {
   /** The longest tag, in bytes of UTF-8. */
   public static final int MAX_TAG_BYTES = 255;
@@ -81,7 +81,7 @@ public final class Limits {
     return between(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
   }
 
-  /** Encodes text as UTF-8. Errors call the text {@code what}, and never quote it. */
+  /** Encodes text as UTF-8. An error names the text by {@code what}, and omits its content. */
   public static byte[] utf8(String what, String text) {
     try {
       return KeyFormats.utf8(text);

@@ -14,8 +14,8 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded map that drops its least recently used entries. It is thread-safe, and free of locks
- * while empty. Adopted caches use it because they must work without Caffeine.
+ * A bounded map that drops its least recently used entries. It is thread-safe, and lookups take no
+ * lock while it is empty. Adopted caches use it because they must work without Caffeine.
  */
 public final class LruMap<K, V> {
   private final ShortLock lock = new ShortLock();

@@ -124,7 +124,6 @@ public final class RetryingStoreOpener<S> {
     return deferred.get() != null;
   }
 
-  /** Returns whether the first attempt has ended. */
   public boolean hasTried() {
     return firstAttempt.isDone();
   }

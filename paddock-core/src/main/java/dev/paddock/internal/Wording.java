@@ -55,7 +55,7 @@ public class Wording {
   }
 
   /**
-   * Returns the user's name for a term, or null if it does not apply. Returns any other word
+   * Returns the user's name for an option, or null if it does not apply. Returns any other word
    * unchanged.
    */
   protected @Nullable String name(String term) {
@@ -72,7 +72,7 @@ public class Wording {
     return true;
   }
 
-  /** Replaces the terms in a text. */
+  /** Replaces the builder's option names in a text with the names that the user configures. */
   public final String reword(String text) {
     return TERM.matcher(text)
         .replaceAll(
@@ -81,14 +81,14 @@ public class Wording {
                     Objects.requireNonNullElse(name(term.group()), term.group())));
   }
 
-  /** As {@link #reword}, but returns an empty text if one of the terms does not apply. */
+  /** Like {@link #reword}, but returns "" if the text names an option that the user cannot set. */
   public final String rewordIfApplicable(String text) {
     return TERM.matcher(text).results().anyMatch(term -> name(term.group()) == null)
         ? ""
         : reword(text);
   }
 
-  /** Opens a store and rewords its failure, because stores know only the builder's names. */
+  /** Opens a store, and applies {@link #reword} to the message of any {@link StoreException}. */
   public final <S> S open(Supplier<S> store) {
     try {
       return store.get();

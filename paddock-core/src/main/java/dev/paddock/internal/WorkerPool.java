@@ -92,7 +92,7 @@ final class WorkerPool implements Executor {
           ensureWorker();
         }
         task.run();
-        // An interrupt belongs to the task that has just ended.
+        // Clear the interrupt flag, so that it does not affect the next task.
         Thread.interrupted();
       }
     } finally {

@@ -63,7 +63,7 @@ public record AcquireReply(
         Reason.USUAL);
   }
 
-  /** Creates a reply without a tally. */
+  /** Creates a reply whose {@link #tally} is 0. */
   public AcquireReply(
       Status status,
       long epoch,
@@ -76,7 +76,7 @@ public record AcquireReply(
     this(status, epoch, seq, leftMillis, entry, unreadable, note, noteAgeMillis, 0);
   }
 
-  /** Creates a reply without a note. */
+  /** Creates a reply whose {@link #note}, note age and {@link #tally} are 0. */
   public AcquireReply(
       Status status,
       long epoch,
@@ -96,8 +96,7 @@ public record AcquireReply(
     /** The lease was granted, and a stale value is included. */
     STALE_GRANTED,
     /**
-     * The request was a replay, and its owner already holds the lease. A stale value may be
-     * included.
+     * The request was resent, and its owner already holds the lease. A stale value may be included.
      */
     MINE,
     /**
@@ -136,7 +135,10 @@ public record AcquireReply(
     UNSEEN_DELETE,
     /** Like {@link #UNSEEN_DELETE}, but after too many confirming loads in a row. */
     REPEATED_DELETES,
-    /** The stored value is unconfirmed. The load replaces it, unless it is deleted meanwhile. */
+    /**
+     * The stored value may predate another client's delete. The load replaces it, unless it is
+     * deleted meanwhile.
+     */
     CONFIRMATION
   }
 

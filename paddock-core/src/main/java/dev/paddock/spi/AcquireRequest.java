@@ -48,7 +48,7 @@ public record AcquireRequest(
     long takeOverEpoch,
     long takeOverSeq) {
 
-  /** Creates a request that has no note and takes over no lease. */
+  /** Creates a request whose {@link #note} is 0, and which takes over no lease. */
   public AcquireRequest(
       StoreKey key,
       String owner,

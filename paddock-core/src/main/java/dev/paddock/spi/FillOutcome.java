@@ -15,7 +15,7 @@ public enum FillOutcome {
   STORED_LATE,
   /**
    * The value was not stored, because another load in the same epoch has already stored one. That
-   * load has a higher seq, or shares this one's.
+   * load ran under the same lease or a later one.
    */
   SUPERSEDED,
   /**

@@ -43,7 +43,7 @@ public record FillRequest(
     UNCONFIRMED
   }
 
-  /** Creates a request that leaves no receipt. */
+  /** Creates a request with {@link Receipt#NONE}. */
   public FillRequest(StoreKey key, String owner, StoredEntry entry, long ttlMillis) {
     this(key, owner, entry, ttlMillis, Receipt.NONE, 0);
   }

@@ -97,7 +97,7 @@ public final class ReplayQueue<T> {
     return add(target, 0, send);
   }
 
-  /** As {@link #add(Object, Supplier)}, but a queued command of higher rank is repeated instead. */
+  /** As {@link #add(Object, Supplier)}, but keeps a queued command that has a higher rank. */
   public boolean add(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
     lock.lock();
     try {

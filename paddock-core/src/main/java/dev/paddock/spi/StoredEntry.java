@@ -177,9 +177,7 @@ public final class StoredEntry {
     return epoch;
   }
 
-  /**
-   * Returns the number of that lease within its epoch, starting at 1, or 0 if there is no epoch.
-   */
+  /** Returns the fill lease's number within its {@link #epoch}, from 1; 0 if there is no epoch. */
   public long seq() {
     return seq;
   }

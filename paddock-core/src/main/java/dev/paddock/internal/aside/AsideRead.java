@@ -34,7 +34,7 @@ final class AsideRead<V, E extends Exception> {
   private final Coordinator coordinator;
   private final ValueLoader<? extends V, E> loader;
 
-  /** Whether the first read missed. After an error, code without Paddock would store nothing. */
+  /** Whether the first read was a miss, not an error, after which plain code stores nothing. */
   private boolean missed;
 
   AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {

@@ -26,7 +26,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
         }
       };
 
-  /** Returns null if the value cannot be serialized. */
+  /** Serializes the value, or returns null if that fails. Only some failures are logged. */
   byte @Nullable [] bytes() {
     try {
       return key.encode(value);
@@ -56,7 +56,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     return writeUnlessUnavailable(this::set);
   }
 
-  /** Returns whether the value was written. */
+  /** Writes the value unless the key has one, and returns whether it was written. */
   boolean writeIfAbsent() {
     return writeUnlessUnavailable(() -> key.writeIfAbsent(value, timeToLive));
   }

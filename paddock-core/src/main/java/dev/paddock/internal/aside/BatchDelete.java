@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** Deletes several keys in batches. The engine still tracks each key as a separate write. */
+/** Deletes several keys in batches. If a batch is replayed, each key is a separate write. */
 final class BatchDelete<V> {
   private static final int BATCH = 250;
 
@@ -48,7 +48,7 @@ final class BatchDelete<V> {
       try {
         send(batch, writes);
       } catch (RuntimeException | Error e) {
-        // The later batches are queued too, so that the caller waits for one timeout only.
+        // Fail the remaining batches unsent, so that the caller waits for only one timeout.
         keys.subList(from + writes.size(), keys.size())
             .forEach(key -> writes.add(begin(key, writer.deleter())));
         boolean queued = true;

@@ -18,7 +18,7 @@ public interface KeyWriter<V> {
 
   void delete();
 
-  /** Deletes some keys of the same cache-aside with the application's own command. */
+  /** Deletes the given keys, which belong to this key's cache-aside, with a plain command. */
   void delete(List<KeyWriter<V>> keys);
 
   /** Treats this key as a pattern, and deletes the matching keys with the application's client. */

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A caller's thread-bound context, captured by the task decorator before the task is known. */
+/** A caller's thread-local state, such as a trace, as captured by the task decorator. */
 public final class CallerContext {
   public static final CallerContext NONE = new CallerContext(null);
 

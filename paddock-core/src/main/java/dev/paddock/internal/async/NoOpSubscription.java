@@ -8,7 +8,7 @@ import dev.paddock.spi.HintSubscription;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The no-op subscription of a store that is closed or not connected. */
+/** A subscription that never becomes active, for a store that is closed or not connected. */
 public enum NoOpSubscription implements HintSubscription {
   INSTANCE;
 

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Opens a store on the application's own connection, which must send nothing until it is needed.
+ * Marks a store that uses the application's connection, and must send nothing until it is needed.
  * With {@code startWithoutStore}, it is opened in the background by its first command or by {@link
  * #openNow}, and commands wait for that attempt.
  */

@@ -59,12 +59,13 @@ public interface ChangeLog {
   CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target);
 
   /**
-   * Checks that only the given writer has changed the subjects since a time on the monotonic clock.
-   * The result is false if that is uncertain, and never fails.
+   * Checks that nobody but the given writer has changed these keys or caches since a time on the
+   * monotonic clock. The future never fails: it is false after an error, and true while the log is
+   * bypassed.
    */
   CompletableFuture<Boolean> isUnchanged(
       List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target);
 
-  /** Returns false while the log is bypassed. */
+  /** Returns false while the log is skipped, because Redis refuses it or its shard is down. */
   boolean isAvailable();
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public interface Claim {
   sealed interface Answer permits Grant, Value, Failure, Unstored {}
 
-  /** The bytes that another caller has stored. */
+  /** The serialized value that another caller has loaded or stored. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Value(byte[] bytes) implements Answer {}
 
@@ -36,7 +36,9 @@ public interface Claim {
     }
 
     /**
-     * Compares arguments with the application's {@code equals}, so it needs the caller's context.
+     * Returns whether a caller shares this failure. Call it on that caller's thread or with its
+     * thread-local state, because it runs the {@code equals} methods of the application's
+     * arguments.
      */
     public boolean isFor(Claimant caller) {
       try {

@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes a caller to the waiting policy and the load limit.
+ * Describes a caller that has asked to load a key, so that the engine can decide how it waits.
  *
  * @param method identifies the code that loads, whose load times are compared; null if unknown
  * @param arguments the method's arguments; null if callers with equal arguments may be different
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param alone whether it loads beside any other load of the key instead of waiting for it
  * @param holdsLock whether it may hold a lock that a load is waiting for. It is asked on any
  *     thread, and only when a load is overdue
- * @param mayWrite whether it must load a key in doubt itself, as its transaction may have written
+ * @param mayWrite whether its transaction may have changed the row; see {@link Grant#isInDoubt}
  * @param holdsPuts whether values that it has loaded are waiting for its transaction's commit
  * @param observer is notified of the call's waits, unless its loader is an observer itself
  */

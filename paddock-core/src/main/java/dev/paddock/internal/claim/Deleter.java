@@ -73,10 +73,13 @@ public interface Deleter {
     return revoke(List.of(key));
   }
 
-  /** Deletes the leases of the matching keys and their signal keys, except spared ones. */
+  /**
+   * Deletes the leases of matching keys and their {@linkplain KeyRange#SIGNAL signal keys}, except
+   * for keys that {@code spared} accepts.
+   */
   CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
 
-  /** Deletes a value and the leases of its key and signal key, in one command if possible. */
+  /** Deletes a value and the leases of all loads of it, in one command if possible. */
   default CompletionStage<?> evict(KeyRange key) {
     return revoke(List.of(key, key.toggleSignalPrefix()))
         .thenCompose(revoked -> delete(key.bytes(), null));

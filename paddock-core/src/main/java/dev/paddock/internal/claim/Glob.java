@@ -14,7 +14,7 @@ import java.util.function.IntPredicate;
  * length times the key's, where a regular expression would try every way to split the key.
  */
 final class Glob {
-  /** One test for each byte of a key, in order. */
+  /** The pattern's elements other than stars, in order. Each matches one byte. */
   private final List<IntPredicate> steps = new ArrayList<>();
 
   /** The indexes of the steps that follow a star. A trailing star is at {@code steps.size()}. */
@@ -36,7 +36,9 @@ final class Glob {
     steps.add(each -> each == literal);
   }
 
-  /** Returns the index of the closing bracket. Redis lets the end of the pattern close it too. */
+  /**
+   * Parses a class such as {@code [a-z]}. Returns the index of its "]", or the pattern's length.
+   */
   private int addClass(String pattern, int from) {
     boolean negated = pattern.startsWith("^", from);
     BitSet members = new BitSet();

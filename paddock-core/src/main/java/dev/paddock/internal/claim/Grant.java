@@ -25,7 +25,9 @@ public non-sealed interface Grant extends Claim.Answer {
     REFUSED,
     /** The load had a lease, but the store failed or is full. */
     FAILED,
-    /** The store gave no lease because it failed or is full. The caller may write the value. */
+    /**
+     * The load had no lease, for example because the store failed. The caller may write the value.
+     */
     UNPROTECTED,
     /** Nothing was written, for example because another load held the lease. */
     SKIPPED
@@ -61,7 +63,7 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Reads the key, and completes with true if it holds different bytes or the read fails. */
   CompletableFuture<Boolean> findsDifferentValue(byte[] bytes);
 
-  /** Returns a scope in which new loads count as nested, and share this load's permit. */
+  /** Returns a same-thread executor. Loads started by its tasks share this load's permit. */
   Executor scope();
 
   /**
@@ -71,10 +73,10 @@ public non-sealed interface Grant extends Claim.Answer {
    */
   CompletableFuture<Fill> fill(byte[] bytes, @Nullable Duration timeToLive);
 
-  /** Stores nothing, so that the waiters run their own methods. */
+  /** Ends the load without storing a value, so that the waiters run their own methods. */
   CompletableFuture<?> skip();
 
-  /** Stores nothing, so that a waiter tries again. */
+  /** Ends the load as failed. Waiters try again, or share the failure in a backoff or overload. */
   CompletableFuture<?> fail(Throwable failure);
 
   /** Ends the load of an interrupted or cancelled caller, so that a waiter takes over. */

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 public record KeyRange(String text, boolean isPattern) {
   public static final KeyRange ALL = new KeyRange("*", true);
 
-  /** The prefix of signal keys, which coordinate loads whose values the application stores. */
+  /**
+   * The prefix of signal keys. If only the application can store a value, the engine takes the
+   * lease on such a key instead, and writes a short-lived entry there to wake the waiters.
+   */
   public static final String SIGNAL = "pdk:adopted:signal:";
 
   private static final String GLOB_CHARACTERS = "*?[\\";
@@ -35,10 +38,7 @@ public record KeyRange(String text, boolean isPattern) {
     return text.startsWith(SIGNAL);
   }
 
-  /**
-   * Adds or removes the {@link #SIGNAL} prefix. A value's loads may use either <em>route</em>: its
-   * own key, or its signal key.
-   */
+  /** Converts between a value's own key and its {@linkplain #SIGNAL signal key}. */
   public KeyRange toggleSignalPrefix() {
     return new KeyRange(isSignal() ? text.substring(SIGNAL.length()) : SIGNAL + text, isPattern);
   }
@@ -62,7 +62,7 @@ public record KeyRange(String text, boolean isPattern) {
     return text.chars().allMatch(c -> GLOB_CHARACTERS.indexOf(c) < 0);
   }
 
-  /** Returns a test of which keys Redis would match. */
+  /** Returns a predicate for the keys in this range, following Redis's glob rules. */
   public Predicate<KeyRange> matcher() {
     if (!isPattern) {
       return this::equals;

@@ -53,7 +53,7 @@ public final class Observation {
   private final AtomicLong windowStartNanos;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
-  /** Whether sampling waits for a successful read, because its own reads could time out. */
+  /** Whether sampling is off until an application read succeeds, since Redis may be down. */
   private volatile boolean samplingSuspended = true;
 
   public Observation(LongSupplier clock) {
@@ -86,7 +86,7 @@ public final class Observation {
     samplingSuspended = true;
   }
 
-  /** Notes that reads go unobserved from now on. Checks resume once a read has been answered. */
+  /** Stops sampling avoidable loads until the next successful read. */
   public void pause() {
     samplingSuspended = true;
   }

@@ -38,7 +38,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     this.confirmLoads = confirmLoads;
   }
 
-  /** Returns a cache's setting, which is {@code NEVER} unless the cache holds raw values. */
+  /** Returns a cache's {@link ConfirmLoads} mode; {@code NEVER} unless it holds raw values. */
   public static ConfirmLoads confirmLoads(CacheConfiguration<?, ?> config) {
     return config.keyFormat() instanceof RawValues raw ? raw.confirmLoads : ConfirmLoads.NEVER;
   }
@@ -68,7 +68,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     return wrap(bytes, 0, Math.max(1, bounded.toMillis()));
   }
 
-  /** Wraps bytes that are, or were, in the store. */
+  /** Wraps an application's serialized value in an entry without a TTL or other metadata. */
   public static StoredEntry asStoredEntry(byte[] bytes) {
     return entry(0, payload(bytes, null));
   }

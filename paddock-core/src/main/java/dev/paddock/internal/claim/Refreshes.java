@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Early refresh for values that the application reads itself. After a hit, a caller asks whether
- * the key is due, and if so claims the refresh. With a {@link Grant} it loads as after a miss. With
+ * the key is due, and if so asks to refresh it. With a {@link Grant} it loads as after a miss. With
  * any other answer, or if its load fails or is not stored, it returns the hit.
  */
 public interface Refreshes {

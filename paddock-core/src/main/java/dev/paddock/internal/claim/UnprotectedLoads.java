@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class UnprotectedLoads {
   private static final int MAX_KEYS = 1_024;
 
-  /** The misses that no put has followed yet, by the hash code of their key. */
+  /** The number of misses that no put has followed yet, by the hash code of their key. */
   private final LruMap<Integer, Integer> misses = new LruMap<>(MAX_KEYS);
 
   private final ShortLock lock = new ShortLock();

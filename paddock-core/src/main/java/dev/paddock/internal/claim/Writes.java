@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Writes {
   /**
-   * A put, or an eviction if it has no value.
+   * A put or, if the value is null, an eviction or clear.
    *
    * @param own the loads that are making this change themselves, and so keep their leases
    * @param revokes false for a put whose value stops the loads in progress; see {@link #putRevokes}
@@ -59,8 +59,8 @@ public interface Writes {
   /** Defines how the calling thread sends and awaits the steps of a write. */
   interface Sender {
     /**
-     * Starts a step, and waits for it. This thread may send its commands. It may stop waiting for a
-     * revocation, and the change then goes ahead.
+     * Starts one step of a write and waits for it, possibly sending its commands on this thread. If
+     * the step revokes leases, the wait may end early, and the write then goes ahead.
      */
     CompletableFuture<?> start(Supplier<CompletableFuture<?>> step);
 
@@ -88,7 +88,7 @@ public interface Writes {
     CompletableFuture<Boolean> settled();
   }
 
-  /** Returns whether no write or revocation is unconfirmed. */
+  /** Returns whether the store has confirmed all writes and lease revocations. */
   boolean isIdle();
 
   /** Returns whether a range has an unconfirmed background put, which a write could overtake. */
@@ -132,7 +132,8 @@ public interface Writes {
 
   /**
    * Resends unconfirmed writes as evictions on a spare connection, if the usual one is stuck at
-   * shutdown. It skips custom writers, and does not wait for the commands in progress.
+   * shutdown. It skips values that only the application can write, and does not wait for the
+   * commands in progress.
    */
   CompletableFuture<?> resendUnconfirmed(Deleter spare);
 

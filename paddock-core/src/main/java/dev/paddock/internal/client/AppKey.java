@@ -38,12 +38,16 @@ public interface AppKey<V> {
     /** Reads the value again. A failure counts as a miss. */
     @Nullable Found<V> readAgain();
 
-    /** Returns whether to read again before loading, since a grant does not prove a miss. */
+    /**
+     * Returns whether to reread before loading, as the engine grants leases without seeing values.
+     */
     default boolean mayBeStored(Claim claim, Grant grant) {
       return true;
     }
 
-    /** Ends a load with the signal that its waiters get in place of the value. */
+    /**
+     * Ends a load by storing an empty entry, which tells its waiters to read the value themselves.
+     */
     default CompletableFuture<Grant.Fill> announce(Grant grant) {
       return grant.fill(new byte[0], Duration.ofMillis(1));
     }
@@ -54,7 +58,7 @@ public interface AppKey<V> {
   /** Identifies the key within this process, for annotations and cache-asides alike. */
   Object id();
 
-  /** Returns who can share the load. It is called before each claim, and may change. */
+  /** Returns which callers can share the load. The result may change between two attempts. */
   SharingScope reach();
 
   byte[] engineKey();
@@ -67,7 +71,10 @@ public interface AppKey<V> {
     return null;
   }
 
-  /** Decodes another load's value, or rereads after its signal. Throws if it is unreadable. */
+  /**
+   * Decodes another load's value, or rereads the key if it uses {@link Signals}. Returns null if
+   * that gives no usable value, and throws if the value cannot be deserialized.
+   */
   @Nullable Found<V> decode(byte[] bytes);
 
   /** Returns the stored bytes that the caller could not deserialize, if any. */
@@ -120,7 +127,7 @@ public interface AppKey<V> {
     return work.get();
   }
 
-  /** Starts a claim. If it is cancelled, the loop claims again with the current {@link #reach}. */
+  /** Sends a {@link Claim}. If it is cancelled, {@link ClaimLoop} may send a new one. */
   default Claim claim(Supplier<Claim> claim, boolean blocking, boolean refresh) {
     return send(claim, sent -> !blocking || sent.answer().isDone());
   }

@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles one caller's miss. It claims the key until it gets another caller's value or failure, or
- * a load of its own. The engine decides how long each claim waits.
+ * Handles one caller's miss or early refresh. It sends {@link Claim}s until the caller gets another
+ * caller's value or failure, or a load of its own. The engine decides how long each claim waits.
  *
  * <p>{@link #claim} and {@link #next} hold all decisions and never block. {@link #get} and {@link
  * #retrieve} only run them.
@@ -78,7 +78,7 @@ public final class ClaimLoop<V> {
 
   private boolean evicted;
 
-  /** Whether the claim is only for a permit. */
+  /** Whether the caller loads without a lease, and so asks only for a load limit's permit. */
   private boolean permitOnly;
 
   /** Stored bytes that this caller cannot use, and that its value may replace. */
@@ -105,7 +105,7 @@ public final class ClaimLoop<V> {
     this.unusableBytes = key.rejectedBytes();
   }
 
-  /** Claims the key or a permit. Returns null if the caller needs neither. */
+  /** Asks to load the key, or only for a load permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
     SharingScope reach = key.reach();
     permitOnly |= hit == null && (reach == SharingScope.CALLER || claims++ == MAX_CLAIMS);
@@ -175,7 +175,8 @@ public final class ClaimLoop<V> {
       failure = passed.otherwise();
       stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
-      // Under a signal key, the exception may be another tenant's, so it stays hidden.
+      // If the application stores the value itself, tenants may share the engine's key. Hide the
+      // exception, which could be another tenant's.
       throw key.signals() == null
           ? new SharedFailureException(passed.thrown())
           : new LoadFailedException(
@@ -271,7 +272,9 @@ public final class ClaimLoop<V> {
     return new Step<>(new OpenLoad(key, parent, grant, kind, scope, uncommitted), null);
   }
 
-  /** Returns the hit that a refresh falls back on. Once that has expired, the call is a miss. */
+  /**
+   * Returns the old value that an early refresh falls back on; null on a miss or once it expires.
+   */
   private AppKey.@Nullable Hit<V> fallback(OpenLoad load) {
     return hit == null || load.grant().hasOldValueExpired() ? null : hit;
   }

@@ -26,8 +26,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One caller's load, from its grant until it is filled, skipped or failed. Each load links to the
- * load that encloses it, so that nested reads and writes of the same key can be detected.
+ * One caller's load, from its start until it has stored a value, stored nothing or failed. Each
+ * load links to the load that encloses it, so that nested reads and writes of the same key can be
+ * detected.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class OpenLoad {
@@ -71,7 +72,7 @@ public final class OpenLoad {
   private volatile boolean deferred;
   private volatile boolean changedItsKey;
 
-  /** Whether a nested call was refused during a refresh, so the result must not be stored. */
+  /** Whether an early refresh was given up to avoid a nested wait, so nothing may be stored. */
   private volatile boolean abandoned;
 
   private volatile @Nullable CompletableFuture<Fill> filled;
@@ -130,7 +131,9 @@ public final class OpenLoad {
     return found;
   }
 
-  /** Returns whether this thread is refreshing or confirming a key, so nested reads must miss. */
+  /**
+   * Returns whether this thread's load replaces the key's value, so that nested reads must miss.
+   */
   public static boolean isReplacing(Supplier<Object> id) {
     OpenLoad load = CURRENT.get() == null ? null : find(id.get(), CURRENT.get());
     return load != null
@@ -182,12 +185,14 @@ public final class OpenLoad {
     }
   }
 
-  /** Returns the scope that shares a load's permits, or this thread's scope if it is null. */
+  /** Returns a load's {@link Grant#scope}, or the current thread's scope if the load is null. */
   public static Executor scopeOf(@Nullable OpenLoad load) {
     return load == null ? LoadLimit.currentScope() : load.scope;
   }
 
-  /** Runs a task inside a scope, on the calling thread. */
+  /**
+   * Runs a task through a same-thread executor such as {@link Grant#scope}, and returns its result.
+   */
   @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
   public static <T extends @Nullable Object, E extends Throwable> T within(
       Executor scope, Method<T, E> task) throws E {
@@ -206,7 +211,7 @@ public final class OpenLoad {
     return (T) outcome[0];
   }
 
-  /** Runs the method, or starts an asynchronous one. */
+  /** Runs the cached method with this load as the thread's {@link #current} one. */
   public <T extends @Nullable Object, E extends Throwable> T run(Method<T, E> method) throws E {
     OpenLoad before = CURRENT.get();
     // The engine counts the loads that it runs itself.
@@ -284,8 +289,8 @@ public final class OpenLoad {
   }
 
   /**
-   * Ends a deferred load with its transaction. Background fills are awaited only here, so that
-   * those of one commit overlap.
+   * Ends a {@linkplain #defer deferred} load after its transaction. Its background write is awaited
+   * only here, so that the writes of one commit run concurrently.
    */
   public void afterTransaction() {
     skip();
@@ -332,7 +337,7 @@ public final class OpenLoad {
     return outcome;
   }
 
-  /** Keeps the grant beyond the call, until a commit lets it fill or {@link #skip} ends it. */
+  /** Keeps the load open after its call returns, so that its value can be stored at the commit. */
   public void defer() {
     deferred = true;
     cancelRollbackEviction();
@@ -344,7 +349,7 @@ public final class OpenLoad {
     return end(Grant::skip);
   }
 
-  /** Ends the load with its call, unless its value is being stored or is waiting for a commit. */
+  /** Ends the load when its call returns or throws, unless its value is being or will be stored. */
   CompletableFuture<?> close(@Nullable Throwable failure, boolean callerLeft) {
     running = false;
     if (failure == null || abandoned) {

@@ -26,7 +26,7 @@ public enum Placement {
     this.prefix = prefix;
   }
 
-  /** Returns the engine's key, or key pattern, for one of the application's. */
+  /** Converts an application's key or key pattern to the one that the engine uses. */
   public byte[] engineKey(byte[] key) {
     return this == DIRECT ? key : (prefix + new String(key, ISO_8859_1)).getBytes(ISO_8859_1);
   }

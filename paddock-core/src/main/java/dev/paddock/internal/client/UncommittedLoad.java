@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
  * another caller's put. None of this is needed if the eviction and the put both wait for the
  * commit.
  *
- * <p>On a key in doubt, any read-write transaction may have changed the row, but most have not. If
- * they all evicted, those of a herd would keep removing each other's values. So:
+ * <p>On a {@linkplain dev.paddock.ConfirmLoads key in doubt}, any read-write transaction may have
+ * changed the row, but most have not. If they all evicted, those of a herd would keep removing each
+ * other's values. So:
  *
  * <ul>
- *   <li>Step 2 applies only if the miss follows an unseen delete, and a different value is stored.
- *       The eviction removes the receipt, so it does not repeat without a further delete.
+ *   <li>Step 2 applies only if the miss follows another client's delete, and a different value is
+ *       stored. The eviction removes the receipt, so it does not repeat without a further delete.
  *   <li>Step 3 applies only if no later load has begun, whose value would replace this one. That
  *       also holds for a confirming load, which runs in place of all later ones.
  * </ul>
@@ -53,7 +54,9 @@ public final class UncommittedLoad {
   /** Whether a rollback must evict the key. The transaction retains this flag, not the load. */
   private final AtomicBoolean evictsAtRollback = new AtomicBoolean(true);
 
-  /** Completes with whether the fill has led to an eviction that the caller has yet to await. */
+  /**
+   * Completes with true if storing the value led to an eviction that the caller must still await.
+   */
   private volatile CompletableFuture<Boolean> pending = completedFuture(false);
 
   private UncommittedLoad(AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
@@ -110,7 +113,7 @@ public final class UncommittedLoad {
         });
   }
 
-  /** Returns whether another value was stored first, so the application must skip its write. */
+  /** Returns whether the transaction evicted the key and another value has been stored since. */
   boolean isOvertaken(AppKey.Signals<?> signals) {
     return evicted && signals.readAgain() != null;
   }

@@ -3,8 +3,8 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * The caller's side of the claim protocol. An integration describes how to reach the application's
- * value in an {@link dev.paddock.internal.client.AppKey}, and {@link
+ * Runs a caller's miss or early refresh against the engine. An integration describes how to reach
+ * the application's value in an {@link dev.paddock.internal.client.AppKey}, and {@link
  * dev.paddock.internal.client.ClaimLoop} does the rest.
  *
  * <p>An {@code OpenLoad} is a grant until it is filled, skipped or failed. {@code Placement} says

@@ -64,14 +64,14 @@ public final class Barriers {
     UNKNOWN
   }
 
-  /** The label of the barrier for all values. */
+  /** The label of the cache-wide invalidation timestamp, which a clear advances. */
   public static final String ALL = "a";
 
   static final int MAX_CACHED_TAGS = 100_000;
   private static final String TAG = "t";
 
   /**
-   * The delay before loads count as newer than a barrier: just over two ticks of the store's
+   * The delay before loads count as newer than an invalidation: just over two ticks of the store's
    * millisecond clock.
    */
   public static final long SETTLING_NANOS = 2_100_000L;
@@ -82,15 +82,15 @@ public final class Barriers {
   private static final long MIN_RETENTION_MILLIS = 24L * 3600 * 1000;
 
   /**
-   * How long the marker of a clear is kept. It equals the longest possible TTL, because values
-   * without marker versions rely on it.
+   * How long the timestamp of a clear is kept. It equals the longest possible TTL, because values
+   * without {@link MarkerVersions} would become valid again if it expired.
    */
   private static final long CLEAR_MILLIS = 3650 * MIN_RETENTION_MILLIS;
 
   /**
-   * A cached barrier.
+   * The locally known invalidation timestamp of a tag or the cache.
    *
-   * @param millis its timestamp; 0 if it was never raised
+   * @param millis its timestamp; 0 if it has no known invalidation
    * @param asOfNanos when the latest read of it was sent
    * @param sinceNanos the local time from which a starting load counts as newer
    */
@@ -133,7 +133,7 @@ public final class Barriers {
   private ReadBatch next = new ReadBatch(); // guarded by lock
 
   /**
-   * Creates an empty cache of barriers.
+   * Creates an empty cache of invalidation timestamps.
    *
    * @param lifeMillis how long the cache's values are kept by default
    */
@@ -161,7 +161,7 @@ public final class Barriers {
     return TAG + tag;
   }
 
-  /** Returns the labels of a value's markers: the cache's, then each tag's. */
+  /** Returns the labels of a value's invalidation timestamps: the cache's, then each tag's. */
   static List<String> labelsOf(List<String> tags) {
     List<String> labels = new ArrayList<>(tags.size() + 1);
     labels.add(ALL);
@@ -171,7 +171,9 @@ public final class Barriers {
     return labels;
   }
 
-  /** Returns the longest TTL of a value without marker versions, which its markers must outlive. */
+  /**
+   * Returns the longest TTL for a value if the store cannot detect a lost invalidation timestamp.
+   */
   public long retentionMillis() {
     return retentionMillis;
   }
@@ -242,7 +244,7 @@ public final class Barriers {
     return marker.nowMillis() + skewMillis - marker.barrierMillis();
   }
 
-  /** Records a marker from the primary. It does not postpone the next periodic read. */
+  /** Caches a timestamp and version from the primary, without postponing the next periodic read. */
   void observe(String label, Marker marker, long sentNanos) {
     versions.observe(label, marker.version(), marker.logLength(), sentNanos);
     update(label, marker.barrierMillis(), sentNanos - NEVER_NANOS);
@@ -253,8 +255,8 @@ public final class Barriers {
   }
 
   /**
-   * Checks an entry against the cached barriers. Returns {@code UNKNOWN} if they are too old for a
-   * call that began at {@code callNanos}.
+   * Checks an entry against the cached invalidation timestamps. Returns {@code UNKNOWN} if they are
+   * too old for a call that began at {@code callNanos}.
    */
   public Verdict check(StoredEntry entry, long callNanos) {
     return check(entry.tags(), entry.loadStartMillis(), callNanos);
@@ -290,7 +292,7 @@ public final class Barriers {
     return Verdict.GOOD;
   }
 
-  /** Rereads the barriers in the background, unless a read is in progress. */
+  /** Rereads the invalidation timestamps in the background, unless a read is in progress. */
   private void refresh(List<String> tags) {
     lock.lock();
     try {
@@ -308,7 +310,7 @@ public final class Barriers {
     return lagNanos > 0 && check(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
   }
 
-  /** Returns whether the cached barriers outdate an entry, however long ago they were read. */
+  /** Returns whether a known invalidation covers an entry, or its tags are unreadable. */
   public boolean isOutdated(StoredEntry entry) {
     if (entry.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       return true;
@@ -323,8 +325,8 @@ public final class Barriers {
   }
 
   /**
-   * Returns the start time to store for a load, moved past every barrier that was known when it
-   * began.
+   * Returns the start time to store for a load, moved past every invalidation timestamp that was
+   * known when it began.
    *
    * @param earliestMillis a lower bound for the start on the store's clock
    * @param nanos the start on the local clock
@@ -340,7 +342,7 @@ public final class Barriers {
     return start;
   }
 
-  /** Reads the barriers of the tags and the cache. The callback gets the failure, or null. */
+  /** Reads the timestamps of the tags and the cache. The callback gets the failure, or null. */
   public void fetch(List<String> tags, Consumer<@Nullable StoreException> then) {
     ReadBatch now = null;
     lock.lock();
@@ -447,7 +449,7 @@ public final class Barriers {
     batch.waiting.forEach(waiting -> waiting.accept(failure.get()));
   }
 
-  /** Updates a cached barrier from the reply to a command that was sent at {@code asOfNanos}. */
+  /** Caches an invalidation timestamp from a command that was sent at {@code asOfNanos}. */
   private void update(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
     CachedBarrier by = barrierFor(label);
@@ -486,7 +488,7 @@ public final class Barriers {
                     : new State(millis, before.asOfNanos, now + SETTLING_NANOS));
   }
 
-  /** Forces all barriers to be read again, because notifications may have been missed. */
+  /** Forces a reread of all invalidation timestamps, since notifications may have been missed. */
   void onNotificationsMissed() {
     missedNanos = env.nanoTime();
   }

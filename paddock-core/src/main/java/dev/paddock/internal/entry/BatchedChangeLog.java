@@ -40,8 +40,8 @@ final class BatchedChangeLog {
   private static final int DRIFT_DIVISOR = 100;
 
   /**
-   * A queued request. Its reply is the earliest local time that is certainly after the subject's
-   * last change.
+   * A queued request. Its reply is the earliest local time that is certainly after the last change
+   * of its key or cache.
    */
   private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
@@ -96,7 +96,9 @@ final class BatchedChangeLog {
     return all;
   }
 
-  /** Makes the next successful command mark every subject as changed, to cover lost records. */
+  /**
+   * Makes the next successful command mark all keys as changed, since some changes went unrecorded.
+   */
   void noteGap() {
     gaps.incrementAndGet();
   }
@@ -142,7 +144,7 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // Draining the queue after a failure keeps the flag set, because sendNext follows.
+      // More than BATCH is taken only after a failure. Stay "sending" then, as sendNext follows.
       sending = !taken.isEmpty() || most > BATCH;
     } finally {
       lock.unlock();

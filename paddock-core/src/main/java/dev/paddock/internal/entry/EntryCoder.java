@@ -22,7 +22,9 @@ public final class EntryCoder<V> {
   private final CacheConfiguration<?, V> config;
   private final int schemaVersion;
 
-  /** Whether the application has set {@code copyValues(true)}, so no object may be shared. */
+  /**
+   * Whether the application has set {@code copyValues(true)}, so a load's callers share no object.
+   */
   public final boolean requiresCopies;
 
   public EntryCoder(CacheConfiguration<?, V> config, boolean requiresCopies) {

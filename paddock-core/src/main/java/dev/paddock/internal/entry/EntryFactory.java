@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds every entry that a cache stores, whether it was loaded or put. */
 public final class EntryFactory {
-  /** Soft and hard TTL of one value, with jitter applied. */
+  /** How long a value is fresh (soft) and how long the store keeps it (hard), after jitter. */
   public record Ttl(long softMillis, long hardMillis) {}
 
   /** When a value was loaded, by the store's clock and by ours, and under which lease. */
@@ -52,7 +52,7 @@ public final class EntryFactory {
     this.space = space;
   }
 
-  /** Computes a TTL with jitter. A null argument selects the cache's setting. */
+  /** Computes a TTL with jitter. A null duration selects the cache's setting. */
   public Ttl ttl(@Nullable Duration own, boolean negative, @Nullable Duration staleWindow) {
     Duration base =
         own != null ? own : negative ? config.negativeTimeToLive() : config.timeToLive();
@@ -121,7 +121,7 @@ public final class EntryFactory {
   }
 
   /**
-   * Returns whether values record the versions of their markers, so that a load needs a snapshot.
+   * Returns whether values record {@link MarkerVersions}, which must then be read before a load.
    */
   public boolean usesMarkers() {
     return barriers != null && barriers.commands.isSupported();

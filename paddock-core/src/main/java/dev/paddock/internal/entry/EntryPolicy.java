@@ -87,7 +87,7 @@ public final class EntryPolicy<V> {
     return verdict == Barriers.Verdict.GOOD ? barriers.versions.check(entry) : verdict;
   }
 
-  /** Reads the markers of an entry whose verdict is unknown, and reports a definite one. */
+  /** Asks the store whether an entry was invalidated, after {@link #verdict} returned UNKNOWN. */
   public void resolve(StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
     pending.replayTags(
         entry.tags(),
@@ -120,7 +120,7 @@ public final class EntryPolicy<V> {
         });
   }
 
-  /** Returns whether an entry may be decoded for a call, regardless of its age. */
+  /** Returns whether an entry has the right schema version and is known not to be invalidated. */
   public boolean isGood(StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
     return mismatch(entry) == null
         && verdict(key, entry, sinceNanos, checked) == Barriers.Verdict.GOOD;
@@ -158,7 +158,7 @@ public final class EntryPolicy<V> {
     try {
       return coder.decode(entry);
     } catch (RuntimeException e) {
-      // It is about to be replaced anyway.
+      // Ignore the failure, because the load is about to replace this value.
       return null;
     }
   }

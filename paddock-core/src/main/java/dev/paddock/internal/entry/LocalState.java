@@ -18,9 +18,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything a cache remembers in this process: the near cache, values loaded during an outage, and
- * recent failures. Each write carries a stamp taken before its load and is dropped if the key was
- * invalidated since.
+ * The local data that an invalidation discards: the near cache, values loaded during an outage, and
+ * recent failures. Each write carries a {@link #stamp} taken before its load and is dropped if the
+ * key was invalidated since.
  */
 public final class LocalState<K, V> implements ChangeListener {
   private static final int STRIPES = 1024;
@@ -157,7 +157,7 @@ public final class LocalState<K, V> implements ChangeListener {
     }
   }
 
-  /** Drops the local copies of a key after this process has stored a newer value. */
+  /** Drops a key's near cache entry, its value kept during an outage, and its recent failure. */
   public void dropLocalCopies(StoreKey key) {
     outageValues.remove(key);
     failures.remove(key);

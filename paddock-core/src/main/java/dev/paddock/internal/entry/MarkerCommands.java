@@ -24,7 +24,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends one cache's {@link MarkerStore} commands and records what their replies reveal. */
+/**
+ * Sends one cache's {@link MarkerStore} commands, and updates {@link Barriers} from the replies.
+ */
 final class MarkerCommands {
   /** A marker, and when the command that returned it was sent. */
   record Reply(Marker marker, long sentNanos) {}

@@ -18,10 +18,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * The markers of one value, read before it is loaded or put.
+ * The markers (invalidation records) of a value's cache and tags, read before its load or put.
  *
- * <p>A loader names its tags later, when their markers may have been raised and lost already. The
- * cache's log of tag invalidations tells that apart from a tag that was never invalidated.
+ * <p>A loader names its tags later, when their markers may already have recorded an invalidation
+ * and then been evicted. The cache's log of tag invalidations tells that apart from a tag that was
+ * never invalidated.
  */
 public final class MarkerSnapshot {
   /** How much longer than a value its markers live, to cover the write and its retries. */
@@ -115,7 +116,7 @@ public final class MarkerSnapshot {
 
   /**
    * Adds the marker versions to an entry that is put. It counts as newer than their timestamps,
-   * unless one of them was raised after the call.
+   * unless one of them was advanced after the call.
    *
    * @param raises {@link Barriers#invalidationCount()} at the call
    */

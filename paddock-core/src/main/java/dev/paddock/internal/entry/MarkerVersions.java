@@ -21,8 +21,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects values whose markers were lost, by the last version this process saw of each marker.
- * {@link Barriers} refreshes the versions together with the timestamps.
+ * Detects that the store has lost a marker, the record of a tag's or cache's last invalidation, by
+ * comparing the versions in a value with the last ones that this process saw. {@link Barriers}
+ * refreshes the versions together with the timestamps.
  *
  * <p>Versions are unordered, so a mismatch may also mean that this process or a replica is behind.
  * Only the primary can reject a value.
@@ -75,7 +76,7 @@ final class MarkerVersions {
         : seen;
   }
 
-  /** Makes the next value that depends on a marker check it with the primary. */
+  /** Discards a marker's cached version, so that values that recorded one must be checked again. */
   void forget(String label) {
     observe(label, NO_VERSION, of(label).logLength, env.nanoTime());
   }
@@ -120,7 +121,7 @@ final class MarkerVersions {
     return Verdict.GOOD;
   }
 
-  /** Checks an entry, with the primary if necessary. The verdict is never unknown. */
+  /** Checks an entry's marker versions, asking the primary if necessary. Never reports UNKNOWN. */
   void confirm(StoredEntry entry, StoreCallback<Verdict> then) {
     Verdict verdict = check(entry);
     if (verdict != Verdict.UNKNOWN) {

@@ -122,7 +122,7 @@ public final class NearCache<K, V> {
     return near.untilNanos - now > 0;
   }
 
-  /** Returns the stamp for a later {@link #put}. Take it before reading the value. */
+  /** Returns the key's invalidation counter for {@link #put}. Call it before reading the value. */
   public long stamp(StoreKey key) {
     return stamp(stripe(key.hashCode()));
   }
@@ -131,7 +131,9 @@ public final class NearCache<K, V> {
     return ((long) generation.get() << 32) | (keyStripes.get(stripe) & 0xffffffffL);
   }
 
-  /** Returns the tags' stamps for a later {@link #put}. Take them before validating the value. */
+  /**
+   * Returns the tags' invalidation counters for {@link #put}. Call it before checking the value.
+   */
   public int @Nullable [] tagStamps(List<String> tags) {
     if (tags.isEmpty()) {
       return null;
@@ -176,7 +178,6 @@ public final class NearCache<K, V> {
     }
   }
 
-  /** Invalidates a key that this or another process has changed. */
   public void changed(StoreKey key) {
     keyStripes.incrementAndGet(stripe(key.hashCode()));
   }

@@ -28,14 +28,14 @@ public final class WatchedChangeLog implements ChangeLog {
   private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-  /** The commands of the log's client. Their stages always complete. */
+  /** The store operations that the change log needs. Their stages always complete. */
   public interface Store {
     CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
 
     /** Returns whether a key may be on another server than the log. */
     boolean mayBeOnOtherShard(Invalidation target);
 
-    /** Reads from a key's server. */
+    /** Sends a read to the target's server, to find out whether it responds. */
     CompletionStage<?> ping(Invalidation target);
 
     boolean isClosed();
@@ -184,7 +184,7 @@ public final class WatchedChangeLog implements ChangeLog {
     }
   }
 
-  /** Ends the bypass, and outdates all earlier reads because changes went unrecorded. */
+  /** Starts using the log again, and marks all keys as changed because changes went unrecorded. */
   private void resume() {
     bypassed.set(false);
     log.noteGap();

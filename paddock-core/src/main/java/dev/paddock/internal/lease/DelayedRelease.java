@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a lease in the store after its holder has finished, until the minimum hold is over. */
+/** Keeps a released lease in the store until its minimum hold or its release delay is over. */
 final class DelayedRelease {
   /*
    * The hold ends with an ordinary release, because a store's own expiry can be late and notifies
@@ -21,7 +21,9 @@ final class DelayedRelease {
   private static final long RETRY_NANOS_MIN = 20_000_000L;
   private static final long RETRY_NANOS_MAX = 1_000_000_000L;
 
-  /** The limit on holds kept in memory. Further holds end by expiring in the store. */
+  /**
+   * The most delayed releases to track. Further leases are left to expire, if the store can do so.
+   */
   private static final int MAX_TRACKED_HOLDS = 10_000;
 
   private final LeaseEngine engine;
@@ -56,7 +58,7 @@ final class DelayedRelease {
     this.retryNanos = retryNanos;
   }
 
-  /** Prolongs or ends the hold, and reports whether the lease was still ours (null if unknown). */
+  /** Extends the lease, or releases it when due. Reports whether it was ours; null if unknown. */
   void step(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
     if (untilNanos - now <= 0 || engine.isClosed()) {
@@ -141,7 +143,7 @@ final class DelayedRelease {
     engine.releaseOrHandOver(new LeaseEngine.Release(name, owner, retryNanos, then));
   }
 
-  /** Warns if closing the lock makes the hold end too early or too late. */
+  /** Warns if closing the {@code LeaseLock} frees the lease earlier or later than requested. */
   void onClose() {
     if (!confirmed && storeExpiryNanos - untilNanos > 0) {
       LeaseEngine.warnUnreleased(name);

@@ -103,7 +103,9 @@ final class HeldLease implements Lease {
     }
   }
 
-  /** Starts the renewal and expiry timers, and watches the store for a loss. */
+  /**
+   * Starts the expiry timer and any renewal, and subscribes to losses if the store reports them.
+   */
   void start() {
     lock.lock();
     try {
@@ -449,7 +451,7 @@ final class HeldLease implements Lease {
     return result;
   }
 
-  /** Renews until the given time, if the store did not grant all of it in one request. */
+  /** Keeps renewing the lease until the given time, unless it already lasts that long. */
   private void renewUntil(long untilNanos) {
     lock.lock();
     try {
@@ -523,7 +525,7 @@ final class HeldLease implements Lease {
     return releaseAt(now, delayNanos);
   }
 
-  /** Releases a lease that no caller received. No work ran, so the minimum hold does not apply. */
+  /** Releases a lease under which no work ran, so the minimum hold does not apply. */
   CompletableFuture<LeaseOutcome> releaseUnused() {
     return releaseAt(env.nanoTime(), 0);
   }

@@ -337,9 +337,9 @@ public final class LeaseEngine {
   }
 
   /**
-   * Makes the only attempt of a caller that does not wait. A refusal means that someone else is
-   * doing the work, so it becomes a failure if this process's own abandoned lease may have caused
-   * it.
+   * Makes the only attempt of a caller that does not wait. An empty result tells the caller that
+   * someone else is doing the work. The attempt therefore fails instead if it may have been blocked
+   * by a lease that this process is still releasing.
    */
   private void attemptOnce(String name, LeaseOptions options, Result result) {
     CompletionStage<Boolean> mayHaveReleased = flushCleanUps(name);
@@ -414,7 +414,7 @@ public final class LeaseEngine {
         (n, present) -> present == queue && --present.referenceCount == 0 ? null : present);
   }
 
-  /** Requests the lease, and retries after a split vote. The callback runs exactly once. */
+  /** Requests the lease, and retries if concurrent requests blocked each other. Calls back once. */
   void attempt(
       String name,
       LeaseOptions options,
@@ -475,7 +475,10 @@ public final class LeaseEngine {
         });
   }
 
-  /** Completes the release that a handover included. The reply is null if the request failed. */
+  /**
+   * Finishes releasing the previous holder's lease after an attempt to hand it to a local waiter.
+   * The reply is null if that attempt failed.
+   */
   private void completeHandover(Release predecessor, @Nullable LeaseReply reply) {
     if (reply == null) {
       long untilNanos = env.nanoTime() + predecessor.retryNanos();

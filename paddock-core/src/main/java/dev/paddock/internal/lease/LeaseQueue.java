@@ -62,7 +62,7 @@ final class LeaseQueue {
   private Environment.@Nullable Timer pollTimer;
   private @Nullable StoreException lastError;
 
-  /** The reference count. It changes only inside atomic updates of the engine's queue map. */
+  /** The number of waiters, plus one during {@link #linger}. Guarded by the engine's queue map. */
   int referenceCount;
 
   LeaseQueue(LeaseEngine engine, String name) {
@@ -98,7 +98,7 @@ final class LeaseQueue {
         });
   }
 
-  /** Removes a waiter that was cancelled or interrupted. */
+  /** Removes a waiter whose caller has stopped waiting. */
   void remove(LeaseWaiter waiter) {
     serial.execute(
         () -> {
@@ -134,7 +134,7 @@ final class LeaseQueue {
     engine.leave(this);
   }
 
-  /** Stops polling and unsubscribes if no waiters are left. */
+  /** Stops polling if no waiters are left, and unsubscribes unless {@link #linger} delays that. */
   private void stopIfIdle() {
     if (!waiters.isEmpty()) {
       return;

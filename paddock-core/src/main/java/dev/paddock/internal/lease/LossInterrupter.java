@@ -46,7 +46,7 @@ public final class LossInterrupter {
     }
   }
 
-  /** Clears this work's interrupt, unless enclosing work must stop too. */
+  /** Ends the work, and clears the interrupt sent to it unless enclosing work must stop too. */
   public void end() {
     CURRENT.set(outer);
     lock.lock();

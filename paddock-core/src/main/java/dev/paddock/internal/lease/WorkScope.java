@@ -43,7 +43,7 @@ public final class WorkScope {
   }
 
   /**
-   * Shares the leases of the work that this thread is running.
+   * Returns the leases under which this thread is running work, for a nested call to reuse.
    *
    * @param begin wraps each lease the first time it is shared; all callers must use the same type
    */

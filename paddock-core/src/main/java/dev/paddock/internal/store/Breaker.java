@@ -164,8 +164,9 @@ final class Breaker {
   }
 
   /**
-   * Sends one probe at a time, since more could keep a slow connection busy for good. The next
-   * follows promptly, so one is nearly always waiting when the store comes back.
+   * Probes a shard through the application's client. Only one probe runs at a time, since more
+   * could saturate a slow connection. The next follows promptly, so one is nearly always waiting
+   * when the store comes back.
    */
   private void probeClient(
       BooleanSupplier needed, Supplier<CompletableFuture<Boolean>> probe, Runnable close) {
@@ -190,7 +191,6 @@ final class Breaker {
                 });
   }
 
-  /** Stops probing. */
   void stop() {
     stopped = true;
   }

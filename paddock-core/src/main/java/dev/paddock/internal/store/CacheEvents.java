@@ -224,7 +224,7 @@ public final class CacheEvents {
     problems.report(cache, Kind.VALUES_NOT_STORED, key, cause, null);
   }
 
-  /** Reports a load failure that its caller will not see. The error is null after a timeout. */
+  /** Reports a refresh that failed or, if the error is null, exceeded {@code maxLoadTime}. */
   public void refreshFailed(StoreKey key, String cause, @Nullable Throwable error) {
     problems.report(cache, Kind.REFRESH_FAILING, key, cause, error);
   }

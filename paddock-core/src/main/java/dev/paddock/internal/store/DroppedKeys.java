@@ -15,9 +15,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers, in constant space, when invalidations did not fit into the replay queue. Keys are
- * hashed into stripes, and an entry loaded before the last drop in its stripe counts as a miss. A
- * collision costs one reload; all other keys remain hits.
+ * Remembers, in constant space, the invalidations that were dropped from a full replay queue. Keys
+ * are hashed into stripes, and an entry loaded before the last drop in its stripe counts as a miss.
+ * A collision costs one reload; all other keys remain hits.
  */
 public final class DroppedKeys {
   private static final int STRIPE_BITS = 16;
@@ -27,7 +27,7 @@ public final class DroppedKeys {
   private static final int DRIFT_DIVISOR = 100;
 
   /**
-   * The time of the last drop in each stripe, and of each key's requeued invalidation. Times are
+   * When each stripe last had an invalidation dropped, and when a key's was queued again. Times are
    * nanoseconds since {@code originNanos}; 0 means never.
    */
   private record Table(
@@ -37,7 +37,7 @@ public final class DroppedKeys {
   private final long originNanos;
   private final long marginMillis;
 
-  /** Created by the first drop and then kept, because a value can have any TTL. */
+  /** Null until an invalidation is dropped. It is never freed, because a value can have any TTL. */
   private final AtomicReference<@Nullable Table> table = new AtomicReference<>();
 
   DroppedKeys(Gateway gateway, CacheConfiguration<?, ?> config) {

@@ -84,7 +84,7 @@ public final class EngineContext {
     return new EngineContext(env, store, options, wording, events, problems, closed, stopped);
   }
 
-  /** Returns the wording for engine-wide options. Each cache has its own. */
+  /** Returns the option names for messages about the whole engine. Each cache has its own. */
   public Wording wording() {
     return wording;
   }

@@ -178,7 +178,7 @@ public final class Gateway {
     stage.whenComplete(command);
   }
 
-  /** Reads keys in one round trip. The returned stages have no timeout yet. */
+  /** Starts a bulk read, and returns a function from each key to its reply, without a timeout. */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
         replayQueues.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();

@@ -86,7 +86,9 @@ public final class PendingInvalidations {
     replay(targets, then);
   }
 
-  /** Checks the shards of the tag's marker and the cache's log, since both must be written. */
+  /**
+   * Returns whether the circuit breaker is open for either shard that a tag invalidation writes.
+   */
   private boolean isUnreachable(Target tag) {
     return gateway.isCircuitOpen(tag.key)
         || gateway.isCircuitOpen(BarrierRequest.keyOf(space, null));
@@ -106,7 +108,7 @@ public final class PendingInvalidations {
 
   private List<Target> queuedTags(List<String> tags) {
     List<Target> queued = new ArrayList<>();
-    // The clear comes last, because an overflow adds it before removing the tags.
+    // Check for a queued clear last: an overflow adds the clear before it removes the tags.
     for (int i = 0; i <= tags.size(); i++) {
       Target target =
           new Target(BarrierRequest.keyOf(space, i < tags.size() ? tags.get(i) : null), true);

@@ -23,10 +23,10 @@ public final class Problems {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** After this long without a recurrence, a failure is over. */
+  /** A problem that has not recurred for this long ends, or can be ended by any success. */
   private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Problems that last until their end is reported. All others are single failures. */
+  /** The kinds of problem that stay listed beyond {@link #RECOVERY_NANOS} without recurring. */
   private static final Set<Kind> LASTING_KINDS =
       EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,
@@ -35,8 +35,8 @@ public final class Problems {
           Kind.INVALIDATIONS_OVERFLOWED);
 
   /**
-   * How long a lasting problem stays listed if its end is never reported. Queued invalidations do
-   * not expire.
+   * How long one of the {@link #LASTING_KINDS} stays listed if its end is never reported. Queued
+   * invalidations do not expire.
    */
   private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -58,7 +58,7 @@ public final class Problems {
     wordings.put(cache, wording);
   }
 
-  /** Records a problem with a subject, which is the affected key or shard and is not logged. */
+  /** Records a problem. The subject identifies what failed, such as a key, and is not logged. */
   void report(String cache, Kind kind, Object subject, String cause, @Nullable Throwable error) {
     Id id = new Id(cache, kind);
     long now = env.nanoTime();
