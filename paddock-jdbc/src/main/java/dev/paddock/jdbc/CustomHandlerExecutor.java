@@ -42,7 +42,10 @@ final class CustomHandlerExecutor {
     this.env = env;
   }
 
-  /** Queues a call. The future fails if the handler throws or has not returned within a minute. */
+  /**
+   * Queues a call. The future fails if the queue is full, Paddock is closed, or the handler throws
+   * or has not returned a minute after the call was queued.
+   */
   CompletableFuture<Boolean> submit(String cache, byte[] payload) {
     Call call = new Call(new Arguments(cache, ByteBuffer.wrap(payload)), new CompletableFuture<>());
     Environment.Timer limit =

@@ -53,8 +53,9 @@ final class DeliveryOutage {
   }
 
   /**
-   * Checks whether the outage is over, so that the next writer waits for its delivery again.
-   * Otherwise that delivery could evict a value that the writer puts afterwards.
+   * Pings Redis during an outage. A reply ends the outage, so the next committing thread waits for
+   * its delivery again. Otherwise that delivery could evict a value that the thread puts
+   * afterwards.
    */
   void probe() {
     Supplier<CompletionStage<?>> due = ping;

@@ -63,7 +63,7 @@ public final class FencedRow {
   private final List<String> values;
   private final FencedRowSql sql;
 
-  /** Writes the same rows, but only their fence columns. */
+  /** A writer for the same table that sets only the two fence columns. */
   private final FencedRow fenceOnly;
 
   private FencedRow(
@@ -309,7 +309,7 @@ public final class FencedRow {
             + " on other columns");
   }
 
-  /** Writes the row on MySQL. Returns null, having written nothing, if an upsert is impossible. */
+  /** Upserts the row on MySQL or MariaDB. Returns null, having written nothing, if it cannot. */
   private @Nullable FenceOutcome upsert(
       Connection connection,
       long token,

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** SQL and error codes that are specific to MySQL and MariaDB. */
 final class MySqlDialect {
   /**
    * A collation that compares names exactly. MySQL executes the first SQL comment and MariaDB the

@@ -48,7 +48,7 @@ final class NextDueRowFinder {
     this.lastSweepNanos = env.nanoTime();
   }
 
-  /** Returns the heads, ordered by state. {@code roundTripNanos} is the time of a trivial query. */
+  /** Returns the row that is due first in each state, ordered by state. */
   List<OutboxRow> read(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
@@ -63,12 +63,12 @@ final class NextDueRowFinder {
     return heads;
   }
 
-  /** Notes that this relay has moved rows to a state. */
+  /** Adds a row state to those that {@link #read} searches, because this relay has just used it. */
   void trackState(long state, long nowMillis) {
     searchStarts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
-  /** Returns a lower bound for the due times of the known backlog. */
+  /** Returns a lower bound for the due times of the known undelivered rows. */
   long backlogStart() {
     return Math.min(
         searchStarts.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class Outbox implements AutoCloseable {
   private static final String DEFAULT_TABLE = "paddock_outbox";
 
-  /** Leaves room for the index's suffix in PostgreSQL's 63 characters. */
+  /** The length limit leaves room for the index suffix in PostgreSQL's 63-character names. */
   private static final Pattern TABLE_NAME_PATTERN =
       Pattern.compile("(?:[A-Za-z_][\\w$]*\\.){0,2}[A-Za-z_][\\w$]{0,58}");
 

@@ -33,7 +33,7 @@ final class OutboxDelivery {
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
-  /** Below ten seconds, because a longer delay makes relays assume that the clock was set back. */
+  /** This must stay below ten seconds, or relays would assume that the clock was set back. */
   private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
   /** A delivered row's ID, and the state that the relay must record for it. */
@@ -79,7 +79,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Sends one batch, equal rows only once, and returns how many rows were confirmed. Never fails.
+   * Sends a batch of rows, and completes with the number that Redis confirmed, never with an error.
+   * Rows with equal payloads share one send.
    */
   CompletableFuture<Integer> deliver(List<OutboxRow> rows, long writer) {
     return handler instanceof DeliveryRoute route
@@ -129,7 +130,7 @@ final class OutboxDelivery {
             () -> decode(rows.get(0)).thenCompose(message -> generation(message, via, true)));
   }
 
-  /** Reads the current generation of a row's server. The result is null if that fails. */
+  /** Reads the {@link Generation} of a row's Redis server. The result is null if that fails. */
   CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
     return decode(row)
         .thenCompose(message -> generation(message, handlerOf(DeliveryRoute.RELAY), true))
@@ -153,7 +154,7 @@ final class OutboxDelivery {
         : handler;
   }
 
-  /** Reads the server's generation. Unless {@code fresh} is set, a recent reading may be reused. */
+  /** Reads the server's {@link Generation}. Unless {@code fresh} is set, it may be cached. */
   private CompletionStage<Generation> generation(
       OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean fresh) {
     DeliveryRoute route = via instanceof DeliveryRoute own ? own : null;
@@ -168,8 +169,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Reads the server's generation, then sends the message. If the generation were read afterwards,
-   * it could be that of a new primary that never got the write.
+   * Reads the server's {@link Generation}, then sends the message. If the generation were read
+   * afterwards, it could be that of a new primary that never got the write.
    */
   private CompletionStage<Generation> send(
       OutboxMessage message,

@@ -43,7 +43,10 @@ enum OutboxDialect {
     };
   }
 
-  /** Forces the primary key. MySQL would scan a small table, locking gaps and awaiting writers. */
+  /**
+   * Returns the table's name, on MySQL with a hint to use the primary key. MySQL would otherwise
+   * scan a small table, which locks gaps and waits for other transactions.
+   */
   String byPrimaryKey(String table) {
     return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;
   }

@@ -201,7 +201,8 @@ final class OutboxRelay {
     // The latest deliveries are the ones that a failover is most likely to have lost.
     List<OutboxRow> rows = store.due(head, dueBy, state > OutboxRow.FINISHED);
     boolean full = rows.size() == OutboxStore.BATCH_SIZE;
-    // The claim only saves work: delivering a row twice is harmless.
+    // Marking the rows as claimed keeps other relays from sending them too. That only saves work,
+    // because delivering a row twice is harmless.
     if (rows.isEmpty() || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_MILLIS) == 0) {
       return completedFuture(full);
     }

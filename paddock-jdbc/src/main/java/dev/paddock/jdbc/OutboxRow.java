@@ -27,7 +27,10 @@ record OutboxRow(
   /** A relay is delivering the row. It becomes due again if that relay fails. */
   static final long CLAIMED = 1;
 
-  /** The row went to an unidentified server. Each scheduled repeat increments the state. */
+  /**
+   * The row was delivered to a server whose restarts and failovers cannot be detected, so it is
+   * repeated on a schedule. Each repeat increments the state.
+   */
   static final long UNVERIFIED = 2;
 
   /** The row has had all its scheduled repeats, and can be deleted. */
@@ -37,9 +40,7 @@ record OutboxRow(
     this(id, cache, payload, state, dueAt, null);
   }
 
-  /**
-   * Returns the state of rows delivered in a generation. They are due when their retention ends.
-   */
+  /** Returns the state of rows that were delivered to this {@link Generation} of a server. */
   static long stateOf(Generation generation) {
     return generation.id() >>> 2 | 1L << 62;
   }

@@ -13,12 +13,12 @@ interface OutboxStore {
   /** The maximum number of rows that one call accepts or returns. */
   int BATCH_SIZE = 512;
 
-  /** The rows that are new or claimed. The times are 0 if there are none. */
+  /** A summary of the rows that are not marked as delivered. The times are 0 if there are none. */
   record Backlog(long rows, long oldestCreatedAt, long latestDueAt) {}
 
   long nowMillis() throws SQLException;
 
-  /** Counts only the rows that are due at or after the given time. */
+  /** Summarizes the undelivered rows that are due at or after {@code dueFrom}. */
   Backlog backlog(long dueFrom) throws SQLException;
 
   /** Returns the row that is due first in each state, ordered by state. */
@@ -30,7 +30,7 @@ interface OutboxStore {
   /** Returns a batch of rows in the head's state, due from the head's time until {@code dueBy}. */
   List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
-  /** Claims the rows that are still in {@code state} and due by {@code dueBy}, and counts them. */
+  /** Reserves the rows still in {@code state} and due by {@code dueBy}, and returns how many. */
   int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
 
   /** Sets the state and due time of those rows that exist. */

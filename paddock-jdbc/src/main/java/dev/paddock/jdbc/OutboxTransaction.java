@@ -31,7 +31,10 @@ import java.util.concurrent.TimeoutException;
  * <p>An instance can be reused after its transaction ends. It is not thread-safe.
  */
 public final class OutboxTransaction {
-  /** The maximum number of rows that the writer delivers itself. The relay delivers the rest. */
+  /**
+   * The maximum number of rows that a transaction buffers before inserting them, and that it
+   * delivers itself. The relay delivers the rest.
+   */
   private static final int MAX_ROWS_IN_MEMORY = 100_000;
 
   private static final long MAX_WAIT_SECONDS = 30;

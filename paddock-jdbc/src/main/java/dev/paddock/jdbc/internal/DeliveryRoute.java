@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** A custom handler that also controls how key, tag and clear invalidations reach Redis. */
 public interface DeliveryRoute extends Outbox.CustomHandler {
 
-  /** The writer ID that marks a delivery by a relay. */
+  /** Passed instead of the committing thread's ID when a relay delivers a row. */
   long RELAY = 0;
 
   /** Returns the invalidator for the server that this route delivers to. */
@@ -27,7 +27,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return true;
   }
 
-  /** Returns the invalidator's reading of the generation, or a fallback if that reading fails. */
+  /** Returns the server's {@link Generation}. A route may add a fallback for a failed read. */
   default CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
     return byInvalidator;
   }
@@ -56,7 +56,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return null;
   }
 
-  /** Returns whether this thread's transaction put values after a clear. A relay evicts those. */
+  /** Returns whether this thread's transaction has put values into a cache after clearing it. */
   default boolean hasPutsAfterClear() {
     return false;
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** Detects when the server or database of the factory behind Paddock's own manager changes. */
+/** Detects when the factory of Paddock's own cache manager changes its server or database. */
 final class AddressChangeDetector {
   private final Supplier<Object> address;
   private final Object initialAddress;

@@ -28,7 +28,10 @@ public final class ClientTimeout {
 
   private ClientTimeout() {}
 
-  /** Returns sentences to append to a warning, or an empty text. Creates no bean. */
+  /**
+   * Returns advice to set a timeout, for appending to an outage warning. The text is empty unless
+   * the factory uses Lettuce's default timeout of one minute. Creates no bean.
+   */
   public static String advice(
       RedisConnectionFactory factory,
       ConfigurableListableBeanFactory beans,

@@ -34,7 +34,7 @@ import org.springframework.data.redis.connection.SubscriptionListener;
  * goes back with a write in progress. Spring's listener container does not ensure that when
  * channels come and go quickly, and it cannot name binary channels.
  */
-// Failures are reported as events, and each buffer wraps a whole array.
+// Failures are reported as events, and each ByteBuffer wraps a whole array.
 @SuppressWarnings({"FutureReturnValueIgnored", "ByteBufferBackingArray"})
 final class FactoryPubSub implements PubSubConnection, MessageListener, SubscriptionListener {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -158,8 +158,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   }
 
   /**
-   * Checks every second whether the lingering subscription should end, or the factory has stopped.
-   * Stopping a Jedis factory does not close this connection.
+   * Checks every second whether the unused last channel should be unsubscribed, or the factory has
+   * stopped. Stopping a Jedis factory does not close this connection.
    */
   private void checkLater(RedisConnection borrowed) {
     Runnable check =

@@ -22,7 +22,7 @@ import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.ClassUtils;
 
-/** Chooses how to reach the Redis behind a connection factory. */
+/** Inspects connection factories, and chooses how Paddock's caches and locks reach their Redis. */
 public final class FactoryStores {
   public static final String LETTUCE =
       "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory";
@@ -68,8 +68,8 @@ public final class FactoryStores {
     }
     AddressChangeDetector repointing = new AddressChangeDetector(target);
     interception.ownCachesOff = repointing::hasAddressChanged;
-    // Check on every attempt, because the factory may be repointed before its first server ever
-    // answers.
+    // Check on every attempt, because the factory's server or database may change before its first
+    // server ever answers.
     return (environment, options) ->
         lends || repointing.hasAddressChanged()
             ? lent.open(environment, options)
@@ -110,7 +110,6 @@ public final class FactoryStores {
     return (RedisConnectionFactory) SpringInternals.unproxied(unwrapped);
   }
 
-  /** Returns whether Paddock uses the factory's connections instead of opening its own. */
   private static boolean usesFactoryConnections(
       RedisConnectionFactory factory, Interception interception) {
     return interception.interceptingClassName(factory) == null
@@ -149,7 +148,7 @@ public final class FactoryStores {
         : Duration.ZERO;
   }
 
-  /** Returns whether scripts need a {@link PrimaryScript}. */
+  /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryScript}. */
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
     return !Capabilities.OWN_LETTUCE_CONNECTIONS
         && isLettuce(factory)
@@ -163,7 +162,6 @@ public final class FactoryStores {
     return isA(LETTUCE, factory);
   }
 
-  /** Returns the server settings of a Lettuce or Jedis factory, or else null. */
   public static @Nullable RedisStandaloneConfiguration standalone(RedisConnectionFactory factory) {
     Object target = SpringInternals.unproxied(factory);
     if (isLettuce(factory)) {
@@ -176,7 +174,7 @@ public final class FactoryStores {
 
   private record Address(String host, int port, int database) {}
 
-  /** Returns the current server and database of a factory, or a constant if they are not known. */
+  /** Returns a supplier of a factory's current server and database, or of a constant if unknown. */
   static Supplier<Object> address(RedisConnectionFactory factory, boolean plain) {
     Object target = SpringInternals.unproxied(factory);
     if (!plain && Interception.interceptingClassName(target.getClass(), Set.of()) != null) {

@@ -250,8 +250,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   }
 
   /**
-   * Converts a client's exception. It keeps only Redis's error reply from the message, because
-   * Redisson appends the command's arguments.
+   * Converts a client's exception to Paddock's. It drops the message except for Redis's error
+   * reply, because Redisson appends the command's arguments.
    */
   static RuntimeException translate(Throwable failure, boolean sent) {
     if (failure instanceof StoreException own) {

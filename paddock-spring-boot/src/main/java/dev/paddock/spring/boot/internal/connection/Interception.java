@@ -190,8 +190,8 @@ public final class Interception {
   }
 
   /**
-   * Returns whether an unwrapped object is plain. If it has untrusted advice, logs one warning with
-   * the given consequence.
+   * Returns whether an unwrapped factory or template is {@linkplain Interception plain}. If it has
+   * untrusted AOP advice, logs one warning with the given consequence.
    */
   public boolean isPlain(Object object, String consequence) {
     String obstacle = interceptingClassName(object);

@@ -173,7 +173,8 @@ final class PaddockConnections {
           "Paddock does not connect through a Unix socket: define a bean of type"
               + " dev.paddock.spi.StoreFactory");
     }
-    // A static list has no public accessor, and the other accessors would report localhost.
+    // The factory has no getter for a static primary/replica list, and its other getters would
+    // report localhost.
     if (SpringInternals.configuration(factory)
         instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
       throw new IllegalStateException(

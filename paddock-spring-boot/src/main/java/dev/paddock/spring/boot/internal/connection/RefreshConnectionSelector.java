@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * one reactive connection, so a refresh takes the other one.
  */
 final class RefreshConnectionSelector {
-  /** The kind of connection that a command uses. */
   enum Lane {
     USUAL,
     BLOCKING,
@@ -29,8 +28,8 @@ final class RefreshConnectionSelector {
   private static final int OWNER_BYTES = 32;
 
   /**
-   * How many recent owners are remembered. They are not removed when their refresh ends, because a
-   * release may be retried much later.
+   * The maximum number of lease owners whose connection is remembered. They are not removed when
+   * their refresh ends, because a release may be retried much later.
    */
   private static final int MAX_OWNERS = 1_024;
 
@@ -40,7 +39,7 @@ final class RefreshConnectionSelector {
   private final Map<ByteBuffer, Lane> byOwner = new LinkedHashMap<>(16, 0.75f, true);
   private volatile boolean used;
 
-  /** Runs a task that requests a lease, and assigns all scripts of that lease to the lane. */
+  /** Runs a task that requests a lease. All scripts of that lease will use the given connection. */
   <T> T runOnLane(Lane lane, Supplier<T> task) {
     used = true;
     LANE_FOR_NEW_LEASE.set(lane);

@@ -21,10 +21,9 @@ import org.springframework.dao.QueryTimeoutException;
  */
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
 final class ReplyDeadlines {
-  /** The extra time for a scan, whose many commands show no progress here. */
+  /** The extra time allowed for a key scan, because all its commands share one deadline. */
   private static final long SWEEP_NANOS = Duration.ofMinutes(10).toNanos();
 
-  /** The deadline of each command. */
   private final Map<CompletableFuture<?>, Long> unanswered = new ConcurrentHashMap<>();
 
   private final long timeoutNanos;

@@ -93,7 +93,7 @@ public final class AdoptedOptions {
     return get(CacheSettings::getConfirmLoads).orElse(ConfirmLoads.AUTO);
   }
 
-  /** Returns the TTL that replaces the application's, or null. */
+  /** Returns the cache's {@code time-to-live} property, or null if it is not set. */
   public @Nullable Duration timeToLive() {
     return timeToLive;
   }

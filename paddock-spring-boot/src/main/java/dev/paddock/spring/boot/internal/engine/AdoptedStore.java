@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ClusterSlotHashUtil;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** The engine that coordinates the loads of all adopted caches on one connection factory. */
+/** Holds the engines that protect the application's caches on one connection factory. */
 public final class AdoptedStore {
   private static final Log log = Logs.of(AdoptedStore.class);
 
@@ -85,7 +85,7 @@ public final class AdoptedStore {
               route.enableSubscriptions(environment);
               return AdoptedForm.open(new FactoryTransport(route, false), environment, options);
             });
-    // Load this class now: it reads scripts from the jar, which must not block an event loop.
+    // Initialize KeyDeleter now: it reads scripts from the jar, which must not block an event loop.
     var unused = new KeyDeleter(this, route);
     this.paddock = new AdoptedWording.OfStore(timeoutAdvice).build(builder.store(store)::build);
     try {
@@ -111,7 +111,7 @@ public final class AdoptedStore {
         connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
   }
 
-  /** Returns this store's instance of a type, and creates it on first use. */
+  /** Returns the object of this type that is attached to the store, and creates it on first use. */
   public <T> T stateOf(Class<T> type, Function<AdoptedStore, T> create) {
     return type.cast(attachments.computeIfAbsent(type, absent -> create.apply(this)));
   }
@@ -133,7 +133,7 @@ public final class AdoptedStore {
     return route.factory();
   }
 
-  /** Returns a key's cluster slot, or 0. The factory does not reveal which node owns a slot. */
+  /** Returns a key's hash slot, or 0 without a cluster. The factory does not reveal its node. */
   public int shardOf(byte[] key) {
     return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
@@ -143,12 +143,11 @@ public final class AdoptedStore {
     return Objects.requireNonNullElse(properties.getCommandTimeout(), DEFAULT_COMMAND_TIMEOUT);
   }
 
-  /** Returns what to append to a warning about an outage, if the client's timeout is unset. */
+  /** Returns advice to set the Redis client's timeout, or an empty string if none is needed. */
   public String timeoutAdvice() {
     return timeoutAdvice;
   }
 
-  /** Returns the ways in which the application uses a cache. */
   public Set<CacheUsage> usagesOf(AdoptedCache cache) {
     return usagesByName(cache.name());
   }
@@ -161,13 +160,13 @@ public final class AdoptedStore {
     return engines.values().stream().flatMap(Optional::stream);
   }
 
-  /** Returns a cache, or null if it is to work as it does without Paddock. */
+  /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
   public @Nullable AdoptedCache cache(String name) {
     return withName(
         name, find(protection.renames().configuredName(name), byName, CacheUsage.ADOPTED));
   }
 
-  /** Works like {@link #cache}, for a cache that has no adopted writer. */
+  /** Works like {@link #cache}, for a cache that is protected through {@code coordinate=true}. */
   public @Nullable AdoptedCache coordinated(String name) {
     return withName(
         name, find(protection.renames().configuredName(name), coordinated, CacheUsage.COORDINATED));
@@ -256,7 +255,6 @@ public final class AdoptedStore {
     return closed || route.isRetired();
   }
 
-  /** Closes this store in the background. */
   public void closeInBackground() {
     if (!closed) {
       closed = true;

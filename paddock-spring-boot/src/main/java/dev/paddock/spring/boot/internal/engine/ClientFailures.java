@@ -41,7 +41,10 @@ final class ClientFailures {
             || Arrays.stream(failure.getSuppressed()).anyMatch(each -> hasTimeout(each, 1)));
   }
 
-  /** Copies a timeout's type and cause, because callers may modify the exceptions they catch. */
+  /**
+   * Returns a new exception with a timeout's type and cause, for a read that the circuit breaker
+   * rejects. The original is not reused, because callers may modify the exceptions they catch.
+   */
   static RuntimeException copyTimeout(Throwable timeout) {
     Throwable cause = Objects.requireNonNullElse(timeout.getCause(), timeout);
     if (timeout instanceof QueryTimeoutException) {

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ReturnType;
 
-/** Deletes single keys through a connection factory. It does not support clears. */
+/** Deletes keys and revokes their leases through a connection factory. Patterns need a subclass. */
 public class KeyDeleter extends RedisDeleter {
   public final FactoryRoute route;
   private final boolean replays;

@@ -37,13 +37,13 @@ import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
 
-/** Keeps each cache's mode, and passes it to the cache's engines. */
+/** Tracks whether each cache's protection is on, observing or off, and updates its engines. */
 public final class ProtectionSwitch
     implements PaddockSwitch, ApplicationListener<ApplicationEvent> {
   private static final Log log = Logs.of(PaddockSwitch.class);
   private static final int MAX_NAMES = 1_024;
 
-  /** Compared by name, because Spring Cloud may be missing. */
+  /** The name of Spring Cloud's property refresh event, whose class may be missing. */
   private static final String REFRESH_EVENT_CLASS =
       "org.springframework.cloud.context.environment.EnvironmentChangeEvent";
 
@@ -83,7 +83,7 @@ public final class ProtectionSwitch
 
   /** A mode that was set at runtime, and the configured modes at that moment. */
   private record Switch(ProtectionMode mode, ConfiguredModes configuredAtSwitch, long sequence) {
-    /** Returns the mode. A property refresh may reduce protection, but cannot undo the switch. */
+    /** Returns the mode that was set, unless a later property refresh reduced protection. */
     ProtectionMode get(List<String> names, ConfiguredModes now) {
       ProtectionMode configured = now.get(names);
       return configured != configuredAtSwitch.get(names) && configured.compareTo(mode) > 0
@@ -275,14 +275,18 @@ public final class ProtectionSwitch
       change.run();
       engines.forEach(
           (store, byName) -> byName.forEach((cache, engine) -> apply(store, cache, engine)));
-      // Release waiters last, because they may go on to claim a key in another switched cache.
+      // Release waiters last, because they may go on to load a key of another cache whose mode is
+      // changing too.
       engines.values().forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {
       lock.unlock();
     }
   }
 
-  /** Sets an engine's mode. After a runtime switch, writes still revoke other instances' leases. */
+  /**
+   * Applies a cache's mode to its engine. If protection was turned off after startup, writes still
+   * revoke leases, because other instances may still have it on.
+   */
   private void apply(AdoptedStore store, String cache, Coordinator engine) {
     ProtectionMode mode = get(cache);
     if (mode == ProtectionMode.ON) {

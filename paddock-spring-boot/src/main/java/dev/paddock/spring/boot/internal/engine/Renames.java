@@ -23,7 +23,7 @@ public final class Renames {
   private static final int MAX_NAMES = 10_000;
 
   /**
-   * Several declared names may lead to one cache, as {@code plans#1h} and {@code plans#5m} do.
+   * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
    *
    * @param configured the first name that has properties, beginning with the cache's own
    */
@@ -39,7 +39,7 @@ public final class Renames {
   }
 
   /**
-   * Notes a rename, and returns whether that has changed anything.
+   * Records that a manager renames {@code declared} to {@code name}. Returns whether it was added.
    *
    * @param needed whether to clear a full map to make room. Later calls add their names again
    */

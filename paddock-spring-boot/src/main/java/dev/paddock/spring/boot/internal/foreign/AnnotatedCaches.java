@@ -34,8 +34,8 @@ final class AnnotatedCaches {
   }
 
   /**
-   * Returns whether a cache appears to be a local level: annotated methods use another class under
-   * its name, and it has no Redis client.
+   * Returns whether a cache appears to be the L1 of a two-level cache: annotated methods use
+   * another class under its name, and it has no Redis client.
    */
   boolean isLocalLevel(String name, Cache cache) {
     Class<?> type = classOf(cache);
@@ -50,7 +50,7 @@ final class AnnotatedCaches {
           onRead(name, declared);
         }
       } catch (RuntimeException e) {
-        // The manager may need a request's context.
+        // The manager may work only during a request, for example to find the tenant.
         return false;
       }
     }

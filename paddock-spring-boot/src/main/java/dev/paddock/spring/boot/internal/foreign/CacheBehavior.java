@@ -21,8 +21,8 @@ final class CacheBehavior {
   private static final Log log = Logs.of(ForeignCaches.class);
 
   /**
-   * How many remote loads in a row must leave no value before the cache counts as local. A single
-   * one may just have been evicted.
+   * How many loads by other processes in a row must leave no readable value before the cache is
+   * treated as not shared. A single value may just have been evicted.
    */
   private static final int MISSES_TO_ASSUME_LOCAL = 3;
 
@@ -51,7 +51,7 @@ final class CacheBehavior {
     return name;
   }
 
-  /** Returns the signal of a finished load: a process ID, a load number and the current time. */
+  /** Returns the marker that tells waiters a load has ended: process ID, load number and time. */
   byte[] newSignal() {
     return ByteBuffer.allocate(SIGNAL_BYTES)
         .putLong(processId)
@@ -64,7 +64,10 @@ final class CacheBehavior {
     return signal.length < SIGNAL_BYTES ? 0 : ByteBuffer.wrap(signal).getLong(2 * Long.BYTES);
   }
 
-  /** Notes whether a waiter found a load's value. Returns whether another process ran that load. */
+  /**
+   * Returns whether another process ran the load that a caller waited for. If so, records whether
+   * the caller found its value, which shows whether the cache is shared.
+   */
   boolean onSignal(byte[] signal, boolean found) {
     if (signal.length >= SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == processId) {
       return false;

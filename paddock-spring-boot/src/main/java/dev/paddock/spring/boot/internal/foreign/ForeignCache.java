@@ -63,7 +63,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     return adopted.bypass();
   }
 
-  /** In observe mode, may read the key again to detect an avoidable load. Call before the put. */
+  /** In observe mode, may check before a put whether another caller has stored the key. */
   public void checkBeforeFill(Object key) {
     Bypass bypass = bypass();
     Observation observation = bypass == null ? null : bypass.observation();
@@ -147,7 +147,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     return engineKey == null ? loadLimitOnlyEntry() : new ForeignEntry(this, key, engineKey, sync);
   }
 
-  /** Returns an entry that only applies the load limit, or null if there is none. */
+  /** Returns an entry that only applies the cache's load limit, or null if it has no limit. */
   public @Nullable ProtectedEntry loadLimitOnlyEntry() {
     return adopted.engine().configuration().loadLimit() == null
         ? null
@@ -230,8 +230,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /**
-   * Returns the key of the lease, or null if the key has no text form. It is hashed, because it may
-   * be long or contain a secret.
+   * Returns the engine's key for a cache key, or null if that has no text form. The text is hashed,
+   * because it may be long or contain a secret.
    */
   private byte @Nullable [] engineKey(Object key) {
     try {

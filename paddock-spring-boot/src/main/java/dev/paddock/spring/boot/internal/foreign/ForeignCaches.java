@@ -61,7 +61,7 @@ public final class ForeignCaches {
     TRANSACTION_AWARE
   }
 
-  /** The state that all foreign caches of one engine share. */
+  /** The state that all coordinated caches on one connection factory share. */
   record Shared(
       AdoptedStore store,
       LeaseRevoker revoker,
@@ -90,7 +90,7 @@ public final class ForeignCaches {
     this.keyText = keyText;
   }
 
-  /** Returns a property that asks for coordination, or null if none does. */
+  /** Returns the name of a {@code coordinate} property that is true, or null if there is none. */
   public static @Nullable String enablingProperty(PaddockProperties properties) {
     return CacheOptions.names(properties).stream()
         .filter(name -> isRequested(name, properties))
@@ -216,7 +216,7 @@ public final class ForeignCaches {
         : AopUtils.isAopProxy(node) || LOCAL_CLASSES.contains(node.getClass().getName());
   }
 
-  /** Returns the names of the caches that calls have used. */
+  /** Returns the names of the coordinated caches that have been used so far. */
   public List<String> names() {
     Shared known = shared.get();
     return known == null
@@ -224,7 +224,7 @@ public final class ForeignCaches {
         : known.byEngine.values().stream().map(CacheBehavior::name).toList();
   }
 
-  /** Runs a task whose cache calls {@link ForeignProxies} does not intercept. */
+  /** Runs a task, and keeps {@link ForeignProxies} from intercepting its cache calls. */
   public static <T extends @Nullable Object> T withoutInterception(Supplier<T> task) {
     Boolean outer = NOT_INTERCEPTED.get();
     NOT_INTERCEPTED.set(true);

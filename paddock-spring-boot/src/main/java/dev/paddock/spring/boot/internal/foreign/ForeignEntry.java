@@ -31,8 +31,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   /**
-   * The TTL of the signal that a load has ended. It exceeds the longest polling interval, or a
-   * waiter could miss it and load again.
+   * The TTL of the Redis marker that says a load has ended. It must exceed the longest polling
+   * interval, or a waiter could miss the marker and load again.
    */
   private static final Duration SIGNAL_TTL = Duration.ofSeconds(2);
 
@@ -79,8 +79,8 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       foreign.suspectOutage();
       return false;
     }
-    // No second read is needed if the lease was granted right after the miss, because the signal of
-    // any load in between would still exist.
+    // No second read is needed if the lease was granted right after the miss, because any load that
+    // ended in between would have left a marker in Redis.
     return reach != SharingScope.FLEET
         || signalled
         || claim.waiting().isDone()
@@ -115,7 +115,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     return found;
   }
 
-  /** Polls with exponential backoff until a put of the given age becomes readable. */
+  /** Polls with backoff for a value put {@code ageMillis} ago. Returns null if none appears. */
   private @Nullable Found<Object> awaitLatePut(long ageMillis) {
     long leftNanos =
         Math.min(

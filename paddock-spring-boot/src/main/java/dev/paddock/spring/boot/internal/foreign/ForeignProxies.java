@@ -31,9 +31,9 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Lets the application's own calls of {@code put}, {@code evict} and {@code clear} revoke the
- * leases of a foreign cache. Otherwise a later caller would wait for a load that began before the
- * change. The proxies are subclasses, because applications cast managers and caches to their own
- * types.
+ * leases of a coordinated cache. Otherwise a later caller would wait for a load that began before
+ * the change. The proxies are subclasses, because applications cast managers and caches to their
+ * own types.
  */
 public final class ForeignProxies {
   /** Supplies the coordinated caches, or null during startup. */
@@ -49,7 +49,7 @@ public final class ForeignProxies {
     this.properties = properties;
   }
 
-  /** Proxies a manager that may have foreign caches, so that their writes revoke leases. */
+  /** Proxies a manager that may have coordinated caches, so that their writes revoke leases. */
   public CacheManager proxyIfNeeded(CacheManager manager) {
     boolean known =
         manager instanceof RedisCacheManager
@@ -67,7 +67,7 @@ public final class ForeignProxies {
 
   /**
    * Returns whether a cache needs a proxy. During startup this is a guess, because beans may keep a
-   * cache before the foreign ones are known.
+   * cache before the coordinated ones are known.
    */
   private boolean mayBeForeign(Cache cache) {
     ForeignCaches foreign = caches.get();

@@ -20,7 +20,7 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Revokes the leases of foreign caches, with a circuit breaker for Redis. Their values may live
+ * Revokes the leases of coordinated caches, with a circuit breaker for Redis. Their values may live
  * elsewhere, so after one command without an answer, calls do not wait for Redis again until it has
  * answered a probe.
  */
@@ -80,7 +80,7 @@ final class LeaseRevoker extends KeyDeleter {
     return false;
   }
 
-  /** Revokes only signal leases, because Paddock never stores a foreign cache's values itself. */
+  /** Revokes only {@link KeyRange#SIGNAL} leases, because coordinated caches take no others. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     return isReachable()

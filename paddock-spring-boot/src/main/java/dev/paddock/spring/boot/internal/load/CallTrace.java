@@ -12,7 +12,8 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Records one call's load and waits as spans. This class itself records nothing.
+ * Records one call's load and waits as spans. This base class is the no-op version; {@link
+ * ObservedCall} does the recording.
  *
  * <p>Inside the method, {@code Tracer.currentSpan()} is the load span, but the current observation
  * is still the caller's. The span of a future or publisher ends with its result. A publisher takes
@@ -41,7 +42,7 @@ public class CallTrace {
         : () -> NONE;
   }
 
-  /** Returns the trace of a subscriber, given the observation in its context. */
+  /** Returns a subscriber's trace, given the Micrometer observation in its Reactor context. */
   CallTrace forSubscriber(@Nullable Object observation) {
     return this;
   }

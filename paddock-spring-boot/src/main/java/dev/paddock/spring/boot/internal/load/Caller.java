@@ -106,7 +106,7 @@ public final class Caller {
         holdsConnection,
         System.nanoTime() - startNanos,
         false,
-        // A transaction that has written holds row locks.
+        // A read-write transaction may hold row locks.
         () -> mayHaveWritten || ContendedLocks.areHeldBy(thread),
         mayHaveWritten,
         hasDeferredPuts,

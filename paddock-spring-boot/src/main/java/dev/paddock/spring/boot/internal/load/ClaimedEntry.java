@@ -56,7 +56,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     return null;
   }
 
-  /** Prepares to store the result of a load that has a grant. */
+  /** Prepares to store the result of a load that the engine has granted to this caller. */
   protected abstract Store storeUnderGrant(OpenLoad load);
 
   @Override
@@ -78,7 +78,8 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       @Nullable OpenLoad parent,
       CompletableFuture<?> cancelled) {
     Hit<Object> hit = hit();
-    // A subscriber in a reactive transaction does not refresh.
+    // A caller that holds a database connection, as in a reactive transaction, does not refresh
+    // early.
     return hit != null && caller.get().holdsConnection()
         ? CompletableFuture.<@Nullable Object>completedFuture(hit.value())
         : new ClaimLoop<>(this, caller, parent, hit).retrieve(loader, cancelled);

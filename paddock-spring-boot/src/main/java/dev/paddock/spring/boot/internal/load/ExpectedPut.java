@@ -26,7 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ExpectedPut implements TransactionSynchronization {
-  /** Stores the bytes that have reached the cache's writer. */
+  /** Stores a loaded value under its lease, once Spring has serialized it. */
   public interface Fill {
     void store(byte[] value, @Nullable Duration timeToLive);
   }
@@ -95,8 +95,8 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /**
-   * Returns the grants that this thread's write must not revoke: those of its running loads, and
-   * those of the transaction that it is committing.
+   * Returns the loads whose leases this thread's write must not revoke: those that it is running,
+   * and those of the transaction that it is committing.
    *
    * @param ranges the engine's keys or patterns that are being written in that store
    */
@@ -130,7 +130,10 @@ public final class ExpectedPut implements TransactionSynchronization {
     return deferred().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
   }
 
-  /** Returns whether this thread has a deferred load of the key, and ends it if it was revoked. */
+  /**
+   * Returns whether this thread has loaded the key and can still store it at the commit. Ends a
+   * load that can no longer be stored.
+   */
   static boolean isStillOpen(Object id) {
     ExpectedPut expected = deferred().get(id);
     boolean open = expected != null && expected.load.grant().isStorable();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** Finds out whether the current thread holds a database connection. */
+/** Detects whether the current thread is in a transaction or holds a database connection. */
 final class HeldConnections {
   /** The chain of getters that finds out whether an open-in-view session has a connection. */
   private static final List<Method> SESSION_IS_CONNECTED = sessionIsConnected();
@@ -35,7 +35,8 @@ final class HeldConnections {
     @Nullable Object found = resource;
     try {
       for (Method step : SESSION_IS_CONNECTED) {
-        // A step does not apply if there is no proxy to unwrap, or to another kind of resource.
+        // Skip a getter that does not apply: the session may have no proxy, or the resource may not
+        // be a JPA session.
         found = step.getDeclaringClass().isInstance(found) ? step.invoke(found) : found;
       }
     } catch (ReflectiveOperationException closed) {

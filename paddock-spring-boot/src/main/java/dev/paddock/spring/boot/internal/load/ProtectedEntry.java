@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One caller's access to a cache key whose load is shared across instances. */
+/** One caller's access to a cache key whose load Paddock shares or limits. */
 public interface ProtectedEntry {
   /** Stores the result of one load. */
   interface Store {
@@ -28,7 +28,6 @@ public interface ProtectedEntry {
 
   dev.paddock.Cache<?, ?> engine();
 
-  /** Returns whether this is an early refresh after a hit. */
   default boolean isRefresh() {
     return false;
   }

@@ -44,7 +44,7 @@ public final class SharedLoad {
     this.put = put;
   }
 
-  /** Returns the caller's own load, if it has one with a grant. */
+  /** Returns the load that the engine granted to this caller, or null if it granted none. */
   public @Nullable OpenLoad grantedLoad() {
     OpenLoad load = ownLoad;
     return load != null && load.isGranted() ? load : null;

@@ -15,13 +15,13 @@ import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.task.support.ContextPropagatingTaskDecorator;
 import org.springframework.util.ClassUtils;
 
-/** Carries a caller's context to a method that runs on another thread. */
+/** Carries a caller's thread-local state to a cached method that runs on another thread. */
 public final class TaskDecorators {
   private static final Log log = Logs.named("CallerContext");
 
   private TaskDecorators() {}
 
-  /** Returns the application's decorator, or else Micrometer's context propagation if present. */
+  /** Returns the application's decorators, else Micrometer's context propagation, else null. */
   public static @Nullable TaskDecorator find(ObjectProvider<TaskDecorator> beans) {
     TaskDecorator unique = beans.getIfUnique();
     if (unique != null) {

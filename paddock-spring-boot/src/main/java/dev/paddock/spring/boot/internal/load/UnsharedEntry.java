@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of an adopted cache that the engine cannot load, as in an outage. Each caller runs the
- * method within the load limit, and then Spring's put unless that could overtake another write.
+ * A key whose load cannot be shared, as in an outage. Each caller runs the method within the load
+ * limit, and then Spring's put if {@code stores} is set.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Object id)
@@ -77,7 +77,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
     }
   }
 
-  /** Releases the permit before the put, because the put may wait for a Redis timeout. */
+  /** Returns a store that releases the load permit before its put, which may time out. */
   @Override
   public Store open(OpenLoad load) {
     return put -> {

@@ -116,8 +116,8 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
           check == null ? put::store : () -> storeChecked(put, check, fill);
       if (fill) {
         CompletionStage<?> sent = send.get();
-        // Fills are not ordered with other writes, so a rollback must evict again once the fill has
-        // ended.
+        // The put of a loaded value is not ordered with other writes, so a rollback must evict
+        // again once that put has ended.
         recorder.onRollback(() -> sent.whenComplete((stored, failure) -> undo(put)));
       } else if (unfinished == null) {
         put.enqueue(send);

@@ -117,7 +117,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     }
   }
 
-  /** Delivers a row of the standard writer on another connection than the application's. */
+  /** Delivers this row on a spare connection. Values of custom cache writers are not covered. */
   void deliver(StoreWriters writers, FactoryRoute spare) {
     if (range.isPattern()) {
       clear(writers, spare, Set::of);

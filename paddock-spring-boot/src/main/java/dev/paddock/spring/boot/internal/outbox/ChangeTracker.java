@@ -27,9 +27,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records deliveries in an engine's change log, and checks values against it. A value is
- * <em>late</em>, and is not stored, if its key or cache has changed since the value could have been
- * read.
+ * Records evictions and updates in the change log in Redis, and checks values against it. A value
+ * is <em>late</em>, and is not stored, if its key or cache has changed since the value could have
+ * been read.
  *
  * <p>The log holds the last 16,384 changes, and nothing from before a restart, failover or {@code
  * FLUSHALL}. A value that is older than the log counts as late, as does every value while Redis is
@@ -62,12 +62,12 @@ final class ChangeTracker {
     return invalidator;
   }
 
-  /** Creates the log and learns whether Redis permits it, before the first value depends on it. */
+  /** Creates the change log and finds out whether Redis permits it, before any value is checked. */
   void prepare() {
     Workers.awaitQuietly(touch(), START_WAIT);
   }
 
-  /** Keeps the log from expiring, because a new log would treat all earlier values as late. */
+  /** Keeps the change log from expiring, because a new log would reject all earlier values. */
   CompletableFuture<?> touch() {
     return log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY, null);
   }
@@ -76,7 +76,7 @@ final class ChangeTracker {
     return log.isAvailable();
   }
 
-  /** Logs the change of a row. A tag invalidation is logged as a change of the whole cache. */
+  /** Adds an outbox row's key or cache to the change log. A tag counts as the whole cache. */
   CompletableFuture<?> record(Invalidation invalidation, byte @Nullable [] custom, long writer) {
     if (custom == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
@@ -91,16 +91,17 @@ final class ChangeTracker {
   }
 
   /**
-   * Sends the invalidation of a row that has been logged. For an adopted key, the deleter revokes
-   * both its direct and its signal lease in the same command. If that fails, the engine tries too,
-   * so that a replay is queued.
+   * Sends the invalidation of a row that is already in the change log. For an adopted cache, it
+   * deletes the value and revokes its leases. If that fails, the engine tries too, which queues a
+   * retry.
    */
   CompletionStage<?> send(Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
     if (adoptedDeleter == null) {
       return byEngine.get();
     }
     KeyRange key = KeyRange.key(invalidation.subject());
-    // The key's signal lease may be on the shard that has failed.
+    // Avoid evict(): it also revokes the separate lease that custom writers use, which may be on
+    // the shard that has failed.
     CompletionStage<?> evicted =
         cluster && !log.isAvailable()
             ? adoptedDeleter
@@ -118,7 +119,7 @@ final class ChangeTracker {
     return ByteBuffer.wrap(key == null ? ofCache(name) : ofKey(invalidator.ofKey(engine, key)));
   }
 
-  /** Logs a change without waiting. If that fails, this process treats values as late. */
+  /** Logs a change without waiting. If that fails, this process treats values as outdated. */
   void recordInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);

@@ -83,7 +83,7 @@ final class JdbcRecorder implements OutboxRecorder {
     OutboxRows.onRollback(step);
   }
 
-  /** Returns whether any database got the row. */
+  /** Adds the row to each database transaction of this thread. Returns whether any accepted it. */
   private boolean insert(Row row) {
     if (relays.isClosed()) {
       return false;
@@ -166,9 +166,9 @@ final class JdbcRecorder implements OutboxRecorder {
     if (call != null) {
       began = TransactionStart.earlier(began, call.startNanos);
     }
-    // A put normally includes its own thread's commits, so they do not make it late. They do count
-    // for a loaded value, and for a direct put after an inner transaction, because those values may
-    // have been read first.
+    // A value that is put normally reflects its own thread's commits, so they do not outdate it.
+    // They do count for a loaded value, and for a direct put after an inner transaction, because
+    // those values may have been read first.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.NOBODY

@@ -27,7 +27,7 @@ final class JpaSessions {
 
   private JpaSessions() {}
 
-  /** Tracks the sessions of a bean, if it is Spring's factory of an EntityManagerFactory. */
+  /** Records when sessions are opened, if the bean is Spring's FactoryBean for JPA. */
   static void trackSessions(Object bean) {
     SpringInternals.onEntityManager(bean, session -> OPENED.put(session, System.nanoTime()));
   }

@@ -84,7 +84,7 @@ final class OutboxCall {
   private final CachedCall call;
   private final @Nullable OutboxCall outer = CURRENT.get();
 
-  /** Committed clears that are delivered together when the call ends. */
+  /** Committed clears that wait to be delivered together, at the latest when the call ends. */
   private final List<OutboxTransaction> postponedClears = new ArrayList<>();
 
   private @Nullable Refill refill;
@@ -127,7 +127,7 @@ final class OutboxCall {
     return CURRENT.get() != null;
   }
 
-  /** Returns whether this thread is inside a method that evicts or puts. */
+  /** Returns whether this thread is inside a {@code @CacheEvict} or {@code @CachePut} method. */
   static boolean isInsideEvictOrPut() {
     OutboxCall frame = CURRENT.get();
     while (frame != null && !frame.evictsOrPuts()) {
@@ -165,7 +165,7 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /** Delivers postponed clears before a method's first put, so that they cannot remove it. */
+  /** Starts the postponed clears before a method's first put, so they cannot remove its value. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       Refill refill = frame.refill();

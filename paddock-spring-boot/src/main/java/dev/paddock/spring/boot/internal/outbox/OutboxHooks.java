@@ -146,7 +146,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       return writes;
     }
 
-    /** Fails at startup if this version of Spring has callbacks of another shape. */
+    /** Fails at startup if {@link #all} cannot read the callbacks of this version of Spring. */
     static void requireReadable() {
       if (TransactionSynchronizationManager.isSynchronizationActive()) {
         // The probe must not leave its callbacks in a transaction of the application.

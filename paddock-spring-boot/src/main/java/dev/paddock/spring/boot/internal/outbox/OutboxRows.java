@@ -64,7 +64,7 @@ final class OutboxRows extends OncePerTransaction {
   /** Whether rows are buffered until {@link #insertDeferred}. */
   private boolean deferring;
 
-  /** Tracked here, because Spring still reports an active transaction in after-commit callbacks. */
+  /** Whether the commit is done. Spring still reports an active transaction in its callbacks. */
   private boolean committed;
 
   private boolean delivering;
@@ -179,7 +179,6 @@ final class OutboxRows extends OncePerTransaction {
     reachable().forEach(rows -> rows.hasChangedCaches = true);
   }
 
-  /** Implements {@link OutboxRecorder#onRollback}. */
   static void onRollback(Runnable step) {
     for (OutboxRows rows : reachable()) {
       if (rows.ifWritable() != null && (rows.hasChangedCaches || OutboxCall.isInsideEvictOrPut())) {

@@ -59,7 +59,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private static final Log log = Logs.of(Outboxes.class);
 
-  /** The relays and connections of the outboxes that share a name. */
+  /** The relays, store and spare connection of the outboxes that share a name. */
   private record Group(Relays relays, @Nullable AdoptedStore store, @Nullable SpareDelivery spare) {
     void close() {
       relays.close();
@@ -214,14 +214,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
     for (AdoptedStore each : List.copyOf(replaced)) {
       if (FactoryStores.isStopped(each.factory())) {
-        // Without an outbox, it is closed like any other store of a stopped factory.
+        // Detach the outbox, so that this store is closed like any other of a stopped factory.
         StoreWriters.of(each).decorate(WriteDecorator.NONE);
         replaced.remove(each);
       }
     }
   }
 
-  /** Returns a name that is the same in every instance of the application. */
+  /** Returns a name for the connection factory that is the same in every application instance. */
   private String nameOf(RedisConnectionFactory factory) {
     for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       if (beans.containsSingleton(name)

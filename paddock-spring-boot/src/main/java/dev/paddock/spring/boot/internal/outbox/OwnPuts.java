@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class OwnPuts {
   private static final int MAX_PER_CACHE = 100_000;
 
-  /** The digests of the values, by the engine of their cache. */
+  /** The SHA-256 digest of each value that was put, by cache engine and key. */
   private final Map<Object, Map<KeyRange, byte[]>> digests = new HashMap<>();
 
   private final Set<Object> cleared = new HashSet<>();

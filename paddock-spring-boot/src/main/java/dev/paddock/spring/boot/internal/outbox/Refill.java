@@ -16,9 +16,10 @@ import java.util.Set;
 import org.apache.commons.logging.Log;
 
 /**
- * A method that clears a cache first, and then puts values in several transactions. A row for each
- * commit would let a relay remove those values. Its later commits therefore get no row. Instead,
- * the clear is repeated once when the method ends, skipping the values that it has put.
+ * Tracks a method that clears a cache first, and then puts values in several transactions. An
+ * outbox row for each commit would let a relay remove those values. Its later commits therefore get
+ * no row. Instead, the clear is repeated once when the method ends, skipping the values that it has
+ * put.
  */
 final class Refill {
   private static final Log log = Logs.of(OutboxCall.class);

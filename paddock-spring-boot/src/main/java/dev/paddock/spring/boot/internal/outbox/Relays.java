@@ -127,7 +127,7 @@ final class Relays {
     return unqualified != null ? unqualified : requireNonNull(firstOutbox);
   }
 
-  /** Finds a connection's table. It queries the user and schema only if the URL is ambiguous. */
+  /** Finds a connection's outbox table by its URL and, if necessary, its user and schema. */
   private static Location locate(Connection connection, List<Database> sameUrl)
       throws SQLException {
     String user = sameUrl.size() > 1 ? Database.userOf(connection) : "";

@@ -32,7 +32,7 @@ final class ScriptlessDelivery {
     this.store = store;
   }
 
-  /** Returns whether Redis refused the generation script, which runs before each delivery. */
+  /** Returns whether Redis refused the script that identifies the server before each delivery. */
   boolean isNeeded() {
     return needed;
   }
@@ -53,7 +53,7 @@ final class ScriptlessDelivery {
     return new KeyDeleter(store, store.route()).evict(KeyRange.key(key));
   }
 
-  /** Reads the generation with INFO. Concurrent deliveries share one command. */
+  /** Reads the server's {@link Generation} with INFO. Concurrent deliveries share one command. */
   private CompletionStage<Generation> info() {
     if (latest.isDone() && store.readsOnePrimary()) {
       latest =
@@ -73,7 +73,7 @@ final class ScriptlessDelivery {
     return latest;
   }
 
-  /** Computes the same generation as the script does for this server. */
+  /** Derives a {@link Generation} from the run and replication IDs, as the Lua script does. */
   private static Generation generationOf(Properties info) {
     String ids =
         Stream.of("run_id", "master_replid")

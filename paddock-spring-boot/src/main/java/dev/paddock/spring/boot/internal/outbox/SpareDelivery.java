@@ -95,7 +95,8 @@ final class SpareDelivery implements DeliveryRoute {
   boolean activateIfNeeded() {
     if (lock.tryLock()) {
       try {
-        // A custom writer uses the application's connection, so generations must come from there.
+        // A custom writer always uses the application's connection, so restarts and failovers must
+        // be detected on that connection too.
         boolean needed =
             !closed
                 && !StoreWriters.of(store).hasCustomWriter()

@@ -16,7 +16,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Records when a transaction began, which bounds the age of the data that it can see. */
 final class TransactionStart {
-  /** When this thread's last transaction ended. */
   private static final ThreadLocal<@Nullable Long> LAST_END_NANOS = new ThreadLocal<>();
 
   /**

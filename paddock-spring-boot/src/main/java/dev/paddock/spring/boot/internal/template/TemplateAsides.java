@@ -40,8 +40,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   private final Supplier<CallTrace> traces;
 
   /**
-   * Whether engines may open during startup. It is false if that would create a bean, and early
-   * calls then run unprotected.
+   * Whether engines may open during startup. It is false if opening one would create a bean too
+   * early. Calls during startup then run unprotected.
    */
   private final boolean opensEarly;
 
@@ -112,7 +112,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   public void afterSingletonsInstantiated() {
     started = true;
     for (Declared aside : new ArrayList<>(declared)) {
-      // Skip an intercepted template, because it may need a request's context to choose a factory.
+      // Skip a proxied or subclassed template, which may choose its factory from the current
+      // request.
       boolean plain =
           adoption != null && adoption.interception().isPlain(aside.template, INTERCEPTION_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;

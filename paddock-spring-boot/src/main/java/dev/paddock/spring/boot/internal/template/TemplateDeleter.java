@@ -60,7 +60,7 @@ class TemplateDeleter extends KeyDeleter {
 
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
-    // A cluster client may split a joint command by key, and delete a value before its lease.
+    // A cluster client may split a multi-key DEL by key, and delete a value before its lease.
     boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().isCrossSlotAtomic());
     if (alone || !Thread.currentThread().equals(batchingThread)) {
       return super.del(keys);
@@ -87,7 +87,7 @@ class TemplateDeleter extends KeyDeleter {
         });
   }
 
-  /** Uses KEYS if SCAN is refused, as it is by Jedis on a cluster. */
+  /** Deletes matching keys, using KEYS if SCAN is refused, as it is by Jedis on a cluster. */
   @Override
   protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
     return fallBackOnErrorReply(

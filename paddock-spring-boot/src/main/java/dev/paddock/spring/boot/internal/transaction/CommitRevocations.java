@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The evicted keys whose leases a transaction revokes again when it commits. A load that began
- * between the eviction and the commit has read the old row, and must neither store it nor answer
- * later callers. Outside a transaction, a {@code beforeInvocation} eviction revokes again when its
- * method ends.
+ * between the eviction and the commit may have read the old row, and must neither store it nor
+ * answer later callers. Outside a transaction, a {@code beforeInvocation} eviction revokes again
+ * when its method ends.
  */
 public final class CommitRevocations {
   /** A cache whose leases can be revoked. */
@@ -30,7 +30,7 @@ public final class CommitRevocations {
     /** Starts revoking leases. Returns null if the commit must not wait for that. */
     @Nullable Pending revokeLeases(Collection<KeyRange> ranges);
 
-    /** Revokes without blocking. The result completes when later writes cannot be affected. */
+    /** Revokes leases without blocking. The future completes once later writes are safe from it. */
     default CompletableFuture<?> revokeLeasesAsync(Collection<KeyRange> ranges) {
       revokeLeases(ranges);
       return CompletableFuture.completedFuture(true);
@@ -55,7 +55,10 @@ public final class CommitRevocations {
 
   private final Map<KeyRange, Predicate<KeyRange>> clears = new HashMap<>();
 
-  /** Runs an eviction, and records its keys here unless a read-write transaction records them. */
+  /**
+   * Runs an eviction, and remembers its keys for a second revocation. In a read-write transaction,
+   * the transaction remembers them instead.
+   */
   public void collect(Runnable eviction) {
     COLLECTOR.run(this, eviction);
   }
@@ -86,8 +89,8 @@ public final class CommitRevocations {
   }
 
   /**
-   * Stops the loads of a key now if this thread's transaction has evicted it, because they read the
-   * old row. Returns whether it has evicted the key.
+   * Revokes a key's leases if this thread's transaction has evicted or cleared it, because running
+   * loads may have read the old row. Returns whether it has.
    */
   public static boolean revokeIfEvicted(dev.paddock.Cache<?, ?> engine, byte[] engineKey) {
     CacheTransaction transaction = CacheTransaction.current();

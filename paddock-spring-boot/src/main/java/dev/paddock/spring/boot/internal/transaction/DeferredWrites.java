@@ -13,7 +13,8 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 
 /**
  * The keys that a transaction's annotated methods have evicted or updated in transaction-aware
- * caches. The writer hears of them only after the commit, but the rows have changed already.
+ * caches. Spring passes these writes to the cache only after the commit, but the database rows have
+ * changed already.
  */
 public final class DeferredWrites {
   /** A write of one key, or a clear if the key is null. */

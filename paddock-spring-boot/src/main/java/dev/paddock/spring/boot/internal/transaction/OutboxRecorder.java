@@ -42,7 +42,7 @@ public interface OutboxRecorder {
     return false;
   }
 
-  /** Returns a staleness check for a load, or null if this thread reads only current data. */
+  /** Returns a staleness check for a load, or null if none is needed or possible. */
   default @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }

@@ -18,7 +18,7 @@ public interface StalenessCheck {
    */
   CompletableFuture<Boolean> isCurrent();
 
-  /** Returns whether the value was read before the call that puts it, and so may be outdated. */
+  /** Returns whether the value may have been read before the put began, and so may be outdated. */
   boolean predatesCall();
 
   /** Completes with whether the put should be sent. */

@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Why this thread is writing to a cache, for the code below the application's cache decorators. */
 public enum WriteIntent {
-  /** An eviction, or a put by application code. */
+  /** Any other write: an eviction, a clear, or a direct put by application code. */
   OTHER,
   /** Stores a cacheable method's result. If that fails, no old value is left behind. */
   FILL,

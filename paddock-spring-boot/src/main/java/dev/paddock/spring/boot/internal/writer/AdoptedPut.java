@@ -29,7 +29,10 @@ public record AdoptedPut(
     return WriteIntent.current() == WriteIntent.FILL;
   }
 
-  /** Stores the result of a load under its lease. Returns whether nothing is left to send. */
+  /**
+   * Handles the put of a loaded value: stores it under its lease, or drops it if it is superseded
+   * or the circuit breaker is open. Returns false if the caller must still send the put.
+   */
   public boolean tryHandleAsFill() {
     WriterKey read = new WriterKey(writes.writer(), writes.cache(), key);
     return ExpectedPut.tryStoreAsFill(read.id(), value, ttl) || (isFill() && read.skipsFills());
@@ -69,12 +72,12 @@ public record AdoptedPut(
     writes.writer().statistics().incPuts(writes.cache().name());
   }
 
-  /** Sends a command in the background, at this put's place in the order of writes. */
+  /** Sends this put's command in the background, after earlier writes of the key. */
   public void enqueue(Supplier<CompletionStage<?>> command) {
     writes.inBackground(() -> writes.cache().writes().put(change(), command));
   }
 
-  /** Evicts the key at this put's place in the order of writes. */
+  /** Evicts the key in the background, after its earlier writes. */
   public void enqueueEviction() {
     writes.inBackground(() -> writes.cache().writes().evict(revokingChange(null)));
   }

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the puts and evictions of one cache through the engine, which keeps them in order. */
+/** Sends one cache's puts, evictions and clears through the engine, which keeps them in order. */
 public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   /** How long a write waits for its leases to be revoked, possibly on another server. */
   private static final Duration REVOKE_WAIT = Duration.ofSeconds(1);

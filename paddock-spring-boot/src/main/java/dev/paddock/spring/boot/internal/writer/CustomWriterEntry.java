@@ -32,7 +32,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   private final boolean defersPut;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
 
-  /** Whether the claim got no reply, so that another command could cost a second timeout. */
+  /** Whether the lease request could not reach Redis, so another command might time out too. */
   private boolean timedOut;
 
   public CustomWriterEntry(
@@ -122,7 +122,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
     return synchronousStore(put -> ExpectedPut.capture(id(), load, fill, put));
   }
 
-  /** Stores a value, and waits for a writer that would do so in the background. */
+  /** Stores a value. If the writer is asynchronous, waits up to {@link #WRITE_WAIT} for it. */
   private boolean write(byte[] value, @Nullable Duration ttl) {
     WriterBinding writer = writerKey.writer();
     String name = writerKey.cache().name();

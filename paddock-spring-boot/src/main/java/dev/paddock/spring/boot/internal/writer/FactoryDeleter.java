@@ -28,7 +28,7 @@ import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Deletes the keys of one cache, on the route that its writer's own commands take. */
+/** Deletes the keys of one adopted cache through its connection factory. */
 public class FactoryDeleter extends KeyDeleter {
   public static final int BATCH_SIZE = 1_000;
   private static final byte[] CHANGE_LOG = ChangeLog.KEY.getBytes(UTF_8);
@@ -38,8 +38,9 @@ public class FactoryDeleter extends KeyDeleter {
   private final IntConsumer cleared;
 
   /**
-   * Marks a sweep that deletes each value's receipt too. Loads finish during a long scan, after the
-   * clear has revoked the leases, and their receipts would look like unseen deletes.
+   * Marks a clear that also deletes each value's <em>receipt</em>, the record that a finished load
+   * leaves under its lease key. Loads can finish during a long scan, and a receipt without a value
+   * would look as if another client had deleted that value.
    */
   private record WithReceipts(Sweep values) implements Sweep {
     @Override
@@ -74,9 +75,7 @@ public class FactoryDeleter extends KeyDeleter {
     return sweep(pattern, sweep, count -> {});
   }
 
-  /**
-   * Lists keys with the writer's choice of SCAN or KEYS, and tries the other if that is refused.
-   */
+  /** Deletes matching keys. If the writer's choice of SCAN or KEYS is refused, uses the other. */
   private CompletionStage<?> sweep(byte[] pattern, Sweep sweep, IntConsumer deleted) {
     int scan = writer.scanBatchSize();
     return fallBackOnErrorReply(
@@ -119,7 +118,7 @@ public class FactoryDeleter extends KeyDeleter {
     return connection.keyCommands().scan(options);
   }
 
-  /** Deletes keys in batches, and returns how many existed unless the replies are deferred. */
+  /** Deletes keys in batches. Returns how many existed, or 0 in a pipeline or MULTI. */
   public static Long sweep(Iterator<byte[]> keys, RedisConnection connection, Sweep sweep) {
     long count = 0;
     while (keys.hasNext()) {
@@ -152,7 +151,7 @@ public class FactoryDeleter extends KeyDeleter {
         connection.keyCommands().del(receipts);
       }
     } catch (DataAccessException e) {
-      // An ACL that forbids receipts must not keep the values from being deleted.
+      // An ACL that forbids Paddock's lease keys must not keep the values from being deleted.
       if (FactoryRoute.isOutage(e)) {
         throw e;
       }
@@ -160,7 +159,8 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   /**
-   * Keeps a clear without a prefix from deleting the change log, which would outdate all values.
+   * Omits the change log's key, which a clear without a prefix matches. Deleting the log would make
+   * all values that are about to be stored count as outdated.
    */
   private static List<byte[]> withoutLog(List<byte[]> keys) {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();

@@ -41,7 +41,7 @@ final class InterceptedWrites {
     this.writes = new AdoptedWrites(writer, cache);
   }
 
-  /** Revokes leases again at the commit. The commit waits only if the eviction was blocking. */
+  /** Revokes an eviction's leases again when its transaction commits. */
   private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean waits)
       implements CommitRevocations.Target {
     @Override
@@ -139,8 +139,9 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns whether Paddock runs a scanning clear itself, so that it leaves no receipts. It does
-   * not if the writer would take a lock, or if the clear could delete the caller's own lease.
+   * Returns whether Paddock runs a scanning clear itself, so that it can delete the values' lease
+   * keys too. It does not if the writer would take a lock, or if the clear could delete the
+   * caller's own lease.
    */
   private boolean mayClearForWriter(KeyRange pattern) {
     return writer.isDirect()
@@ -182,7 +183,7 @@ final class InterceptedWrites {
         && cache.writes().pending(range.bytes()) == null;
   }
 
-  /** Counts an eviction that has not passed through the application's writer. */
+  /** Counts a key's eviction in Spring's statistics on the writer's behalf. Returns null. */
   private @Nullable Object countEviction(KeyRange range) {
     if (!range.isPattern()) {
       writer.statistics().incDeletes(cache.name());

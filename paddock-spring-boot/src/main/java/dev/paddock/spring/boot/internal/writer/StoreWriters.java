@@ -23,7 +23,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
-/** The adopted writers of one connection factory. */
+/** The adopted cache writers of one connection factory. */
 public final class StoreWriters {
 
   private volatile WriteDecorator decorator = WriteDecorator.NONE;
@@ -63,7 +63,7 @@ public final class StoreWriters {
     return decorator.isRecording();
   }
 
-  /** Attaches the outbox. If the factory later changes servers, this store stays open for it. */
+  /** Sets the outbox's hooks, and keeps the store open if its server or database changes. */
   public void decorate(WriteDecorator decorator) {
     store.route().followAddressChanges();
     this.decorator = decorator;
@@ -78,7 +78,7 @@ public final class StoreWriters {
     return !customWriters.isEmpty();
   }
 
-  /** Returns one {@link AdoptedWrites} for the named cache per adopted writer. */
+  /** Returns a cache's {@link AdoptedWrites} for each custom writer and one standard writer. */
   public List<AdoptedWrites> of(String name) {
     AdoptedCache cache = store.cache(name);
     List<WriterBinding> all = new ArrayList<>(customWriters);

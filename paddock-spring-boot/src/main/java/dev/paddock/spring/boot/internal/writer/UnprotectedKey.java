@@ -136,7 +136,7 @@ record UnprotectedKey(
 
   /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
   private byte[] store(byte[] value, @Nullable Duration ttl) {
-    // This writes only if the key is still missing, and then returns the very same array.
+    // The writer's get-or-load stores only if the key is missing, and then returns the same array.
     boolean wasStored =
         writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false) != value;
     if (observation != null) {
@@ -150,7 +150,7 @@ record UnprotectedKey(
     return value;
   }
 
-  /** Checks in observe mode whether the key already has a value, on the put's own connection. */
+  /** In observe mode, may check on the put's connection whether the key already has a value. */
   void checkBeforeFill() {
     if (observation == null) {
       return;

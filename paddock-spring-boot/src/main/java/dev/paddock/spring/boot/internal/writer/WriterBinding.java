@@ -41,7 +41,6 @@ public abstract sealed class WriterBinding {
   private final boolean background;
   private final int scanBatchSize;
 
-  /** The state that all writers of one connection factory share. */
   record Shared(
       AdoptedStore store, Supplier<OutboxRecorder> recorder, AtomicBoolean warnedOfRevocation) {}
 
@@ -74,7 +73,7 @@ public abstract sealed class WriterBinding {
     return target;
   }
 
-  /** Returns the writer for Paddock's own commands. Only a custom writer may still count them. */
+  /** Returns a copy of Spring's writer that keeps no statistics, or a custom writer as it is. */
   RedisCacheWriter withoutStatistics() {
     return withoutStatistics;
   }

@@ -45,7 +45,7 @@ public final class WriterCalls {
     return storeWriters.hasOutbox();
   }
 
-  /** Returns a cache, or null if it is to work as it does without Paddock. */
+  /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
   public @Nullable AdoptedCache cache(String name) {
     return store.cache(name);
   }
@@ -75,7 +75,7 @@ public final class WriterCalls {
     return result;
   }
 
-  /** Reports the misses and puts of the application's own code. */
+  /** Reports direct misses and puts by application code, which reveal unprotected loads. */
   private static void countUnprotected(
       String method, AdoptedCache cache, byte[] key, @Nullable Object result) {
     if (result == null && method.equals("get") && WriterRead.current() == null) {
@@ -105,7 +105,7 @@ public final class WriterCalls {
       }
     }
     if (reads && writer.route().hasAddressChanged()) {
-      // The factory has changed databases, so running loads may belong to the old one.
+      // The factory's server or database has changed, so running loads may belong to the old one.
       return call.proceed();
     }
     return switch (method) {
@@ -133,7 +133,7 @@ public final class WriterCalls {
     };
   }
 
-  /** Returns whether a put stores a loaded value, as for {@code sync} before Spring Boot 3.4. */
+  /** Returns whether a put stores the result of a {@code @Cacheable} method or other loader. */
   private static boolean isFill(@Nullable WriterRead lookup, byte[] key) {
     return WriteIntent.current() == WriteIntent.FILL || (lookup != null && lookup.hasBypassed(key));
   }

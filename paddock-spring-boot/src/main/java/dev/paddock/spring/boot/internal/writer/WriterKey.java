@@ -38,13 +38,13 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.recorder().checksValues();
   }
 
-  /** Starts the outbox's check of the value that this thread is about to load. */
+  /** Starts checking that no commit has outdated the data that this thread's load will read. */
   CompletableFuture<Boolean> checkLoad() {
     StalenessCheck check = writer.recorder().checkOfLoad(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
-  /** Returns whether the circuit breaker is open, so that loaded values are not stored. */
+  /** Returns whether loaded values are dropped because the circuit breaker is open. */
   boolean skipsFills() {
     Circuit circuit = circuit();
     return circuit != null && circuit.openedBy() != null && cache.bypass() == null;

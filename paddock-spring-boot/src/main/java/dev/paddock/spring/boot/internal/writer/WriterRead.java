@@ -34,10 +34,13 @@ public final class WriterRead {
     FAILED
   }
 
-  /** A read that has ended. The failures of a custom writer are not recorded. */
+  /** The outcome of one read from Redis. The failures of a custom writer are not recorded. */
   @SuppressWarnings("ArrayRecordComponent")
   public record Reply(WriterKey writerKey, byte @Nullable [] value, State state) {
-    /** Records that the caller survived a failed read, so the circuit breaker may reject others. */
+    /**
+     * Records that the caller goes on to load the value. After a failed read, that shows that
+     * callers tolerate read errors, so the circuit breaker may reject other reads.
+     */
     public void onLoad() {
       Circuit circuit = state == State.FAILED ? writerKey.circuit() : null;
       if (circuit != null) {
@@ -62,7 +65,8 @@ public final class WriterRead {
     }
 
     /**
-     * Returns whether to put the loaded value. As in Spring, {@code sync} skips it after a failure.
+     * Returns whether the loaded value may be put without a lease. It may not while a write is
+     * unconfirmed or, as in Spring, after the failed read of a {@code sync} method.
      */
     boolean allowsPut(boolean sync) {
       return state == State.ANSWERED || (state == State.FAILED && !sync);
@@ -192,7 +196,7 @@ public final class WriterRead {
     return Arrays.equals(bypassedKey, key);
   }
 
-  /** Returns the cache's counters in observe mode, and otherwise null. */
+  /** Returns the counters to which the caller reports its load in observe mode, or else null. */
   public @Nullable Observation observation() {
     return observation;
   }
@@ -201,7 +205,7 @@ public final class WriterRead {
     accessedCache = cache;
   }
 
-  /** Returns the engine of the cache that was asked, if it has a load limit. */
+  /** Returns the engine of the cache that this lookup read, or null unless it has a load limit. */
   public dev.paddock.@Nullable Cache<Object, Object> limitedEngine() {
     AdoptedCache cache = accessedCache;
     return cache != null && cache.engine().configuration().loadLimit() != null

@@ -11,7 +11,7 @@
  *   <li>{@code ProtectedRead} serves reads, or {@code UnprotectedKey} while protection is off.
  *       {@code InterceptedWrites} serves puts, evictions and clears.
  *   <li>A miss becomes an {@code AdoptedEntry} or a {@code CustomWriterEntry}, and a hit that needs
- *       an early refresh becomes a {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup
+ *       an early refresh becomes an {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup
  *       to the interceptor.
  *   <li>{@code StoreWriters} has the writers of one connection factory, and the outbox's {@code
  *       WriteDecorator}.
