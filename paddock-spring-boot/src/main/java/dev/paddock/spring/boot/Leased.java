@@ -109,10 +109,7 @@ public @interface Leased {
    */
   String renewFor() default "";
 
-  /**
-   * How long to wait for the lock if another owner holds it, before {@link #whenHeld} applies: 0 to
-   * 1 day.
-   */
+  /** How long to wait for the lock if it is taken, before {@link #whenHeld} applies: 0 to 1 day. */
   String waitTime() default "0s";
 
   /**

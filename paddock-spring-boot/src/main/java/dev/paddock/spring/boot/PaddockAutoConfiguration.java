@@ -300,10 +300,7 @@ public final class PaddockAutoConfiguration {
     };
   }
 
-  /**
-   * Matches unless {@code paddock.enabled} is false. Unlike {@code @ConditionalOnProperty}, it
-   * accepts every spelling of a boolean, such as "on" and "off".
-   */
+  /** Matches if Paddock is enabled. {@code @ConditionalOnProperty} would misread "on" or "off". */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

@@ -146,10 +146,7 @@ public final class PaddockLockRegistry
     lock(lockKey).renew(requireNonNull(ttl, "ttl"));
   }
 
-  /**
-   * Turns on renewal for locks that are later taken with a time to live. The scheduler is ignored,
-   * because renewal runs on Paddock's own timer.
-   */
+  /** Turns on renewal for locks taken with a TTL from now on. The scheduler itself is not used. */
   @Override
   public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {
     renewsAll = true;

@@ -11,10 +11,7 @@ public final class Artifacts {
 
   private Artifacts() {}
 
-  /**
-   * Returns whether the application depends on {@code paddock-spring-boot-adopt}, but not on the
-   * starter that provides Paddock's own cache manager.
-   */
+  /** Returns whether the adopt artifact is on the class path, and the manager artifact is not. */
   public static boolean adoptsOnly(ClassLoader loader) {
     return loader.getResource(ADOPT_MARKER) != null && loader.getResource(MANAGER_MARKER) == null;
   }

@@ -73,10 +73,7 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /**
-   * Describes the first writer method that takes a key but is unknown to Paddock, which therefore
-   * could not intercept it.
-   */
+  /** Describes the first cache operation of a writer that Paddock cannot intercept, if any. */
   static Optional<String> unknownCommand(Class<?> writer) {
     Set<String> known =
         Set.of(

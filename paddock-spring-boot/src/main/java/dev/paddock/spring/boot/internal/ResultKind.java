@@ -24,10 +24,7 @@ public enum ResultKind {
   PUBLISHER,
   SUSPENDING,
 
-  /**
-   * An asynchronous result that Paddock does not protect, because Spring does not cache its value,
-   * or does so inconsistently.
-   */
+  /** An async result that is not protected, because Spring does not reliably cache its value. */
   UNSUPPORTED;
 
   private static final Map<Method, ResultKind> BY_METHOD = new ConcurrentReferenceHashMap<>();

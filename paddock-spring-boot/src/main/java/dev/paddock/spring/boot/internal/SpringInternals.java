@@ -68,7 +68,6 @@ public final class SpringInternals {
         }
       };
 
-  /** One field of one object. */
   public static final class Reference {
     private final Object owner;
     private final Field field;
@@ -161,10 +160,7 @@ public final class SpringInternals {
     return own == null ? CacheStatisticsCollector.none() : own;
   }
 
-  /**
-   * Returns the SCAN batch size for clearing a writer's caches, or 0 if the writer uses KEYS. Falls
-   * back to a default if the writer's strategy is unknown.
-   */
+  /** Returns a writer's SCAN batch size, a default if that is unknown, or 0 if it uses KEYS. */
   public static int scanBatchSize(RedisCacheWriter writer) {
     BatchStrategy strategy = batchStrategy(writer);
     if (BatchStrategies.keys().equals(strategy)) {

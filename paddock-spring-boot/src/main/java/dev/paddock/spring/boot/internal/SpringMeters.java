@@ -12,10 +12,7 @@ import dev.paddock.micrometer.PaddockMetrics;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * Registers the gauges of {@link Paddock} instances and outboxes, if {@code paddock-micrometer} is
- * in use.
- */
+/** Registers Paddock's and the outbox's gauges, if {@code paddock-micrometer} is in use. */
 public final class SpringMeters {
   private static final String METRICS = "dev.paddock.micrometer.PaddockMetrics";
 

@@ -47,10 +47,7 @@ public final class Workers {
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
-  /**
-   * Waits for a task up to the limit, and ignores its outcome. Returns immediately on a thread that
-   * must not block.
-   */
+  /** Waits for a task up to the limit, ignoring its outcome, unless this thread must not block. */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
     if (!task.isDone() && !onEventLoop()) {
       task.handle((value, failure) -> true)

@@ -42,10 +42,7 @@ record CacheReport(
         .sum();
   }
 
-  /**
-   * Returns the notes on unprotected loads and on deletes by other clients, keyed by JSON field
-   * name.
-   */
+  /** Returns the notes on unprotected loads and other clients' deletes, by JSON field name. */
   Map<String, String> notes() {
     Map<String, String> notes = new LinkedHashMap<>();
     if (unprotectedLoads() > 0) {

@@ -63,7 +63,7 @@ import org.springframework.lang.Nullable;
 @WebEndpoint(id = "paddock")
 @SuppressWarnings(
     "deprecation") // Spring Boot 3.5 recognizes optional parameters only by Spring's deprecated
-                   // @Nullable.
+// @Nullable.
 public final class PaddockEndpoint {
   private static final int HOT_KEYS = 10;
   private static final int FORBIDDEN = 403;
@@ -144,10 +144,7 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /**
-   * Switches the protection of one cache. An unknown name gets 404, so that a typo does not look
-   * like a success.
-   */
+  /** Switches one cache's protection. An unknown name gets 404, so that a typo is noticed. */
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchOne(
       @Selector String cache, String protection) {
@@ -173,10 +170,7 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /**
-   * Returns a cache's kind, such as "adopted" or "native", or null if it is unknown. Caches that
-   * annotations name are known before their first use.
-   */
+  /** Returns the kind of a used or annotated cache, such as "adopted", or null if it is unknown. */
   private @Nullable Object declaredMode(String cache) {
     return beans.getBean(Protection.class).summary().describe().get("caches")
             instanceof Map<?, ?> modes

@@ -93,10 +93,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
     return new PaddockHealth(health.status.equals(UP) ? DEGRADED : health.status, details);
   }
 
-  /**
-   * Merges the states of several Paddock instances. Counts are added up, and every other field
-   * takes the worst value.
-   */
+  /** Merges the states of Paddock instances, adding up counts and otherwise taking the worst. */
   static PaddockState combinedState(List<Paddock> engines) {
     return combined(engines.stream().map(Paddock::state).toList());
   }

@@ -50,10 +50,7 @@ final class Reloads {
 
   private final LongSupplier clock;
 
-  /**
-   * The history of each key that has had a waiter. Concurrent updates describe the same load, so
-   * losing one is harmless.
-   */
+  /** The history of each key that has had a waiter. Racing updates describe the same load. */
   private final LruMap<Id, History> keys = new LruMap<>(MAX_KEYS);
 
   Reloads(LongSupplier clock) {

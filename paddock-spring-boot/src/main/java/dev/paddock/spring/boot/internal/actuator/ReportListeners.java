@@ -8,10 +8,7 @@ import dev.paddock.HotKeys;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/**
- * Registers the listeners that feed the cache report. It is imported only if the report is used,
- * because listeners add an event to every cache call.
- */
+/** Registers the cache report's listeners. Imported only if needed, as they run on every call. */
 public final class ReportListeners {
   @Bean
   @ConditionalOnMissingBean

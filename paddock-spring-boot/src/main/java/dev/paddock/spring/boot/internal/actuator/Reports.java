@@ -56,10 +56,7 @@ final class Reports {
     return reports.all(reports.modes.renames()::reportedName);
   }
 
-  /**
-   * Returns one cache's report, or null. It accepts a name from the full report, or the name that a
-   * manager derives from it, such as a tenant's.
-   */
+  /** Returns a cache's report by its declared or derived (per-tenant) name, or null if unknown. */
   static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
     CacheReport listed = of(beans).get(name);
     return listed != null ? listed : new Reports(beans).all(UnaryOperator.identity()).get(name);
@@ -105,10 +102,7 @@ final class Reports {
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
-  /**
-   * Reports on an adopted cache, a coordinated cache or a cache-aside, adding up the counts across
-   * its connection factories and derived names.
-   */
+  /** Reports on an adopted or coordinated cache or a cache-aside, adding up all its instances. */
   private CacheReport adoptedReport(
       String name, List<Adopted> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<Part> parts =

@@ -78,10 +78,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     return known != null && known.cache(cache) != null;
   }
 
-  /**
-   * Returns whether a writer is adopted, and the given cache's protection is {@code off} or {@code
-   * observe}.
-   */
+  /** Returns whether a writer is adopted, and this cache's protection mode is OFF or OBSERVE. */
   public static boolean bypasses(@Nullable Object writer, String cache) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;
@@ -114,10 +111,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     return target;
   }
 
-  /**
-   * Starts routing this proxy's calls to {@code first}. If its store is closed, {@code again}
-   * supplies a replacement.
-   */
+  /** Routes calls to {@code first}. If its store closes, {@code again} supplies a replacement. */
   void attach(WriterCalls first, Supplier<@Nullable WriterCalls> again) {
     binder = again;
     binding = first;

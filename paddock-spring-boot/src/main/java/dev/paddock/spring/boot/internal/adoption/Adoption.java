@@ -201,10 +201,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /**
-   * Binds a writer whose store was closed to a new store, or returns null if none can be opened
-   * now.
-   */
+  /** Binds a writer to a new store after its own has closed. Returns null if none can be opened. */
   private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = existingStore(factory);
@@ -229,10 +226,7 @@ public final class Adoption implements AutoCloseable {
             () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
   }
 
-  /**
-   * Closes the stores of stopped connection factories, unless the outbox uses them. Otherwise
-   * stores would pile up in an application that rebuilds its factory at runtime.
-   */
+  /** Closes the stores of stopped factories, except the outbox's, so that they do not pile up. */
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
@@ -288,10 +282,7 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  /**
-   * Opens a store. Returns null if another thread has meanwhile opened it, closed this object, or
-   * called {@link #forEveryStore}.
-   */
+  /** Opens a store, or returns null after losing a race with another thread. */
   private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
     var observer = onOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);

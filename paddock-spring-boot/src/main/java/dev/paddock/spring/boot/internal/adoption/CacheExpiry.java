@@ -32,10 +32,7 @@ public final class CacheExpiry {
 
   private CacheExpiry() {}
 
-  /**
-   * Returns the TTL with which a cache would store a value now. Returns null if the TTL is unknown,
-   * or the cache uses time-to-idle.
-   */
+  /** Returns the TTL that a value would get now, or null if it is unknown or a time-to-idle. */
   public static @Nullable Duration of(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
     RedisCache redis = redisCacheBehind(cache, read.cache().name());
@@ -50,10 +47,7 @@ public final class CacheExpiry {
     }
   }
 
-  /**
-   * Returns the cache itself if it is a {@code RedisCache}, or else the one with this name behind
-   * its decorators, or null.
-   */
+  /** Unwraps a cache's decorators to find the {@code RedisCache} of this name, or returns null. */
   static @Nullable RedisCache redisCacheBehind(@Nullable Cache cache, String name) {
     return cache instanceof RedisCache plain
         ? plain
@@ -130,10 +124,7 @@ public final class CacheExpiry {
    */
   public record ConfiguredExpiry(@Nullable Duration timeToLive, boolean mayRefresh) {}
 
-  /**
-   * Returns the configured expiry of each Redis cache that the managers have created, keyed by its
-   * name in the report.
-   */
+  /** Returns the configured expiry of each existing Redis cache, by its name in the report. */
   public static Map<String, ConfiguredExpiry> configuredExpiries(
       List<?> managers, UnaryOperator<String> names) {
     Map<String, ConfiguredExpiry> all = new HashMap<>();

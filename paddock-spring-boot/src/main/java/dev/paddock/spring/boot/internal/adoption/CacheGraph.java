@@ -51,10 +51,7 @@ public final class CacheGraph {
     return nodes.stream().filter(type::isInstance).map(type::cast);
   }
 
-  /**
-   * Returns whether the graph has a proxied manager or cache whose target is known only during a
-   * call, such as a scoped bean.
-   */
+  /** Returns whether a manager or cache is a proxy with no fixed target, such as a scoped bean. */
   public boolean isIncomplete() {
     return nodes.stream()
         .anyMatch(

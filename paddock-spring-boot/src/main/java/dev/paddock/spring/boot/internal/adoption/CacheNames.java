@@ -64,10 +64,7 @@ public final class CacheNames {
         : redisNameByDecorator.computeIfAbsent(cache, CacheNames::nameBehind);
   }
 
-  /**
-   * Returns the name of the only Redis cache behind a decorator, or the decorator's own name if
-   * there are none or several.
-   */
+  /** Returns the wrapped Redis cache's name if there is exactly one, or else the decorator's. */
   private static String nameBehind(Cache decorator) {
     var names = new CacheGraph(decorator).all(RedisCache.class).map(Cache::getName).toList();
     return names.size() == 1 ? names.get(0) : decorator.getName();

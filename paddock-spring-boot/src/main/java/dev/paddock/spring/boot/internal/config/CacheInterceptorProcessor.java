@@ -14,10 +14,7 @@ import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 
-/**
- * Replaces Spring's cache interceptor with a {@link ProtectingCacheInterceptor}. An application's
- * own subclass is not replaced.
- */
+/** Replaces Spring's cache interceptor with Paddock's, unless the application has subclassed it. */
 public final class CacheInterceptorProcessor implements BeanPostProcessor, PriorityOrdered {
   private final BeanFactory beans;
 

@@ -51,10 +51,7 @@ public final class LeasedConfiguration {
     return advisor;
   }
 
-  /**
-   * Connects the lock at startup if there are {@code @Leased} methods, because their first call may
-   * run on an event loop or during an outage.
-   */
+  /** Connects at startup if {@code @Leased} is used, since a first call may be on an event loop. */
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static SmartInitializingSingleton paddockLeasedStart(

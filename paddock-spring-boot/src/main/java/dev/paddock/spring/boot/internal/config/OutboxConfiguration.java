@@ -26,10 +26,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 public final class OutboxConfiguration {
   OutboxConfiguration() {}
 
-  /**
-   * Matches if the outbox is enabled and this Spring version supports it. Unlike
-   * {@code @ConditionalOnProperty}, it accepts every spelling of a boolean, such as "on" and "off".
-   */
+  /** Matches if the outbox is supported and enabled, with any spelling of true, such as "on". */
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

@@ -156,10 +156,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
         false);
   }
 
-  /**
-   * Guesses whether a manager creates non-Redis caches on demand: it is not on Redis, and has no
-   * caches yet.
-   */
+  /** Guesses that a non-Redis manager creates caches on demand if it has none yet. */
   private static boolean createsOtherCaches(CacheManager manager) {
     return !(manager instanceof NoOpCacheManager)
         && !reachesRedis(new CacheGraph(manager))

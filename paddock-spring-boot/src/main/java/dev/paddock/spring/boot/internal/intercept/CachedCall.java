@@ -145,10 +145,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return method;
   }
 
-  /**
-   * Returns the description of the caller. The first call must be on the caller's thread, because
-   * it captures the tracing context.
-   */
+  /** Describes the caller. Call it first on the caller's thread, to capture its tracing context. */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -168,10 +165,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /**
-   * Makes an operation the current one, and returns whether Spring must skip its read and put
-   * because Paddock handles them.
-   */
+  /** Makes an operation current, and returns true if Paddock, not Spring, does its read and put. */
   boolean takesOver(Operation operation, @Nullable Object result) {
     current = operation;
     if (operation.isSync() && isProtected()) {
@@ -231,10 +225,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         : found;
   }
 
-  /**
-   * Runs the cache's own lookup and load for a {@code sync} method, while protection is {@code off}
-   * or {@code observe}.
-   */
+  /** Runs the cache's own lookup and load for a {@code sync} method in OFF or OBSERVE mode. */
   <T extends @Nullable Object> T getOrLoadUnprotected(
       Cache cache, Object key, Supplier<T> getOrLoad) {
     WriterRead atWriter = new WriterRead(cache, key);
@@ -242,10 +233,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return atWriter.observe(getOrLoad);
   }
 
-  /**
-   * Returns whether a lookup has reached an adopted cache whose protection is {@code off} or {@code
-   * observe}.
-   */
+  /** Returns whether a lookup has reached an adopted cache that is in OFF or OBSERVE mode. */
   private boolean isBypassed() {
     return reads.stream().anyMatch(read -> read.observed.isBypassed());
   }
@@ -477,10 +465,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /**
-   * Reports a miss to the {@link ProtectionSummary}, unless protection is switched off. The cache
-   * is null if the miss was protected.
-   */
+  /** Reports a miss to the summary if protection is on. The cache is null for a protected miss. */
   void reportMiss(@Nullable Cache unprotected) {
     if (!isBypassed()) {
       interceptor

@@ -46,7 +46,6 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
         : bean;
   }
 
-  /** Returns whether the properties ask for any cache to be coordinated. */
   private boolean isRequested() {
     return ForeignCaches.enablingProperty(properties()) != null;
   }

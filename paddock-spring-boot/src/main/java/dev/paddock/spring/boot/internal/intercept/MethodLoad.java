@@ -67,10 +67,7 @@ final class MethodLoad {
     this.context = context;
   }
 
-  /**
-   * Returns a future that completes when the caller has cancelled, and the load should stop. See
-   * {@link #cancel}.
-   */
+  /** Returns a future that completes when the load should stop after a {@link #cancel}. */
   CompletableFuture<Boolean> cancelled() {
     return cancelled;
   }

@@ -436,10 +436,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return copies.get();
     }
 
-    /**
-     * Evaluates the condition, but returns false if Paddock has taken the operation over, so that
-     * Spring skips it.
-     */
+    /** Evaluates the condition, but returns false to make Spring skip work that Paddock does. */
     @Override
     public boolean isConditionPassing(@Nullable Object result) {
       if (!isCacheable()) {

@@ -130,10 +130,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     adoption.close();
   }
 
-  /**
-   * Returns the {@link Paddock} instances in use: the existing beans, and one per adopted
-   * connection factory.
-   */
+  /** Returns the existing Paddock beans, plus the instance for each adopted connection factory. */
   public static List<Paddock> engines(ConfigurableListableBeanFactory beans) {
     return Stream.concat(
             Beans.existing(beans, Paddock.class).stream(),

@@ -52,10 +52,7 @@ import org.springframework.data.repository.Repository;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/**
- * Tracks which caches and cacheable methods are protected, and why the others are not, for the log
- * and the actuator.
- */
+/** Tracks which caches and cacheable methods are protected, for the log and the actuator. */
 public final class ProtectionSummary {
   private static final Log log = Logs.of(ProtectionSummary.class);
 

@@ -34,10 +34,7 @@ public final class ShutdownReplay implements SmartLifecycle {
 
   private final ConfigurableListableBeanFactory beans;
 
-  /**
-   * The time limit for each of the two shutdown steps: replaying writes on the application's
-   * connection, and then on a second connection.
-   */
+  /** The time limit for retrying writes, applied to the usual and then to a second connection. */
   private final Duration limit;
 
   private volatile boolean running;
@@ -118,10 +115,7 @@ public final class ShutdownReplay implements SmartLifecycle {
         Collections.max(List.of(store.commandTimeout(), MIN_SILENCE)));
   }
 
-  /**
-   * Releases the leases of running loads, so that other instances do not wait for a process that is
-   * stopping.
-   */
+  /** Releases the leases of running loads, so that no other instance waits for this one. */
   private static CompletableFuture<?> releaseLeases(Paddock engine) {
     return CompletableFuture.allOf(
         engine.caches().stream()

@@ -6,10 +6,7 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.spring.boot.internal.Logs;
 
-/**
- * How a cache or method is protected, such as "adopted". If it is unprotected, also holds the
- * reason and whether to log a warning.
- */
+/** How a cache or method is protected, or else why it is not and whether to log a warning. */
 record Verdict(String mode, String reason, boolean warn) {
   static final Verdict ADOPTED = new Verdict("adopted", "", false);
   static final Verdict NATIVE = new Verdict("native", "", false);

@@ -18,10 +18,7 @@ public abstract class ExtensibleShedLock extends AbstractSimpleLock {
     super(configuration);
   }
 
-  /**
-   * Extends the lease and returns {@code extended}. If the lease was lost, unlocks and returns
-   * empty. Throws if the store does not respond.
-   */
+  /** Extends the lease. Unlocks if it was lost, and throws if the store does not respond. */
   protected final Optional<SimpleLock> tryExtend(
       Supplier<ExtensionOutcome> extension, SimpleLock extended) {
     return switch (StoreRetry.extend(extension)) {

@@ -22,10 +22,7 @@ final class JoinedTransactionWarning {
     this.target = target;
   }
 
-  /**
-   * Checks the method's first call inside a read-write transaction, and warns if it joins that
-   * transaction.
-   */
+  /** Warns if the method joins its caller's read-write transaction. Checks only the first time. */
   void onCall() {
     if (!checked.getAndSet(true) && joinsCallersTransaction()) {
       Logs.of(Leased.class)

@@ -97,10 +97,7 @@ final class LeasedCall {
     return shared.leave(hold).thenRun(() -> ended.complete(true));
   }
 
-  /**
-   * Runs the method, and releases its share of the lease when it returns or when the future that it
-   * returns completes.
-   */
+  /** Runs the method, and releases its share of the lease once its result is complete. */
   @Nullable Object run() throws Throwable {
     Object result;
     try {
@@ -121,10 +118,7 @@ final class LeasedCall {
     return method.returnType == Future.class ? released : result;
   }
 
-  /**
-   * Runs a method that returns a {@code CompletionStage}, and releases its share of the lease when
-   * that completes, without blocking.
-   */
+  /** Like {@link #run}, for a {@code CompletionStage} method. Does not block for the release. */
   CompletableFuture<@Nullable Object> runAsync() {
     CompletionStage<?> work;
     try {

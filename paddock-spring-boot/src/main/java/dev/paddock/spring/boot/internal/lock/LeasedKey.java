@@ -78,10 +78,7 @@ public final class LeasedKey {
     return variables;
   }
 
-  /**
-   * Rejects references to method parameters in the lock name or in a template expression. Both are
-   * resolved once at startup, when there are no arguments.
-   */
+  /** Rejects method parameters in text that is resolved at startup, such as the lock name. */
   static void rejectMisplacedParameters(Leased leased, Method method) {
     Set<String> parameters = parameterTypes(method).keySet();
     Stream<String> inName =
@@ -148,10 +145,7 @@ public final class LeasedKey {
     return text(value);
   }
 
-  /**
-   * Formats a key with {@code toString()}, but expands arrays and sorts sets and maps, so that the
-   * text does not depend on identity or iteration order.
-   */
+  /** Formats a key with {@code toString()}, but expands arrays and sorts sets and maps. */
   public static String text(@Nullable Object value) {
     if (value == null) {
       return "null";
@@ -194,10 +188,7 @@ public final class LeasedKey {
     return text.toString();
   }
 
-  /**
-   * Formats the operands of a SpEL string concatenation, so that the text does not depend on
-   * identity or on the iteration order of a set.
-   */
+  /** Formats the operands of a SpEL string concatenation, expanding arrays and sorting sets. */
   private static final class OperandConverter extends StandardTypeConverter {
     @Override
     public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {

@@ -62,10 +62,7 @@ final class LeasedRequest {
     return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
 
-  /**
-   * Runs a method that returns a {@code CompletionStage}, without waiting for the lease on this
-   * thread.
-   */
+  /** Runs a {@code CompletionStage} method, without blocking this thread to wait for the lease. */
   CompletableFuture<@Nullable Object> runAsync() {
     LeasedCall nested;
     try {

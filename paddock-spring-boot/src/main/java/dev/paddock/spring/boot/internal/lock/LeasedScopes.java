@@ -47,10 +47,7 @@ public final class LeasedScopes {
     return enter(List.of(lease));
   }
 
-  /**
-   * Pushes a scope on this thread's stack. The first lease becomes the current one. The others
-   * belong to enclosing calls, which may run on other threads.
-   */
+  /** Makes the first lease this thread's current one. The others belong to enclosing calls. */
   static Scope enter(List<SharedLease> leases) {
     Scope scope = new Scope(leases);
     SCOPES.get().removeIf(reference -> reference.refersTo(null));

@@ -9,10 +9,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/**
- * Turns any lock name into a valid lease name. The mapping must never change, or different Paddock
- * versions would use different locks.
- */
+/** Turns any lock name into a valid lease name. The mapping must be the same in every version. */
 public final class LockNames {
   private static final int MAX_LENGTH = 200;
   private static final int READABLE_LENGTH = 100;

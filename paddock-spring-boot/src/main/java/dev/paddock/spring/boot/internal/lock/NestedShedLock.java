@@ -12,10 +12,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
-/**
- * The lock of a ShedLock job whose caller already holds the lease outside ShedLock, for example
- * through {@code @Leased}.
- */
+/** The lock of a ShedLock job whose caller already holds the lease, as through {@code @Leased}. */
 public final class NestedShedLock extends ExtensibleShedLock {
   private final SharedLease shared;
 

@@ -241,10 +241,7 @@ public class RegistryLock implements Lock {
     final SharedLease shared;
     final @Nullable TimedLease timedLease;
 
-    /**
-     * Whether the thread re-entered the lock after an earlier hold with a TTL had expired or was
-     * lost.
-     */
+    /** Whether the thread re-entered the lock after its hold with a TTL had expired or was lost. */
     final boolean reenteredAfterExpiry;
 
     int count;

@@ -31,16 +31,10 @@ import java.util.function.Supplier;
 public final class SharedLease implements WorkScope.Sharing {
   final Lease lease;
 
-  /**
-   * Completes with the outcome of the release, after the holder and all nested calls have left. It
-   * may complete on any thread.
-   */
+  /** The outcome of the release after the last sharing call ends. May complete on any thread. */
   final CompletableFuture<LeaseOutcome> released = new CompletableFuture<>();
 
-  /**
-   * Whether ShedLock acquired this lease. ShedLock expects a second request for the same lock to be
-   * refused, not shared.
-   */
+  /** Whether ShedLock acquired this lease. It expects a second request for the lock to fail. */
   final boolean heldByShedLock;
 
   private final Object source;

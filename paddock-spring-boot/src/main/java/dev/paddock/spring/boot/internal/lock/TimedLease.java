@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * round trip is never granted. Thread-safe.
  */
 public final class TimedLease {
-  /** The longest duration that a lease accepts. */
   public static final Duration MAX_LEASE_TIME = Duration.ofDays(365);
 
   private static final Duration MIN_LEASE_TIME = Duration.ofSeconds(2);
@@ -70,10 +69,7 @@ public final class TimedLease {
     return Duration.ofNanos(ended ? 0 : Math.max(0, endNanos - System.nanoTime()));
   }
 
-  /**
-   * Gives up the holder's share of the lease. Other owners cannot acquire it until the delay has
-   * passed.
-   */
+  /** Releases the holder's share of the lease, but keeps other owners out for the given delay. */
   public LeaseOutcome release(LeaseLock leases, Duration delay) {
     boolean expired;
     synchronized (this) {

@@ -9,10 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Schedules tasks on the JDK's shared timer thread, so that the lock classes have no thread of
- * their own to shut down.
- */
+/** Schedules tasks on the JDK's shared timer thread, so that there is no thread to shut down. */
 final class Timers {
   private Timers() {}
 

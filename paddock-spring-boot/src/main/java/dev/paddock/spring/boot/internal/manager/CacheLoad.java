@@ -72,8 +72,7 @@ final class CacheLoad {
   }
 
   /**
-   * Returns the loader's original object if the engine returned this caller's own result. Otherwise
-   * applies {@code copy} to the answer.
+   * Returns the original object for this caller's own result, and applies {@code copy} to others.
    */
   @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == givenToEngine ? original : copy.apply(answer);

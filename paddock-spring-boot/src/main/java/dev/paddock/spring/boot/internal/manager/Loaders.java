@@ -15,10 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Loader wrappers that carry a {@link Claimant}, the description of their caller, through Spring's
- * cache to the engine.
- */
+/** Loader wrappers that pass a description of their caller, a {@link Claimant}, to the engine. */
 final class Loaders {
   private Loaders() {}
 

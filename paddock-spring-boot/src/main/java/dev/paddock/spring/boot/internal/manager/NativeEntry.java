@@ -25,10 +25,7 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.Cache.ValueRetrievalException;
 import org.springframework.cache.interceptor.CacheErrorHandler;
 
-/**
- * The {@link ProtectedEntry} for a key in one of Paddock's own caches, which may be behind a
- * decorator.
- */
+/** The {@link ProtectedEntry} for a key in one of Paddock's own caches, decorated or not. */
 public final class NativeEntry implements ProtectedEntry {
   private final Cache cache;
   private final dev.paddock.Cache<?, ?> engine;

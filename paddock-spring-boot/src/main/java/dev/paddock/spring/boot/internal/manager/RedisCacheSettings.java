@@ -37,10 +37,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
   private static final Duration MAX_TTL = Duration.ofDays(3650);
 
-  /**
-   * Reads the settings of all caches. As in Spring Boot, a {@code RedisCacheConfiguration} bean
-   * replaces the {@code spring.cache.redis.*} properties.
-   */
+  /** Reads the settings of all caches. A configuration bean replaces Spring Boot's properties. */
   static Function<String, RedisCacheSettings> of(ApplicationContext context) {
     RedisCacheManagerBuilder builder =
         RedisCacheManager.builder()

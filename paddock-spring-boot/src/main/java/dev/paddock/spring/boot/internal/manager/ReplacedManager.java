@@ -9,10 +9,7 @@ import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.env.Environment;
 
-/**
- * Warns an application that has configured Spring Boot's cache manager that Paddock's manager has
- * replaced it.
- */
+/** Warns if Paddock's cache manager has replaced a Spring Boot manager that was configured. */
 public final class ReplacedManager {
   private ReplacedManager() {}
 

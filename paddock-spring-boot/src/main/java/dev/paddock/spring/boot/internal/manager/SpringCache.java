@@ -519,10 +519,7 @@ public final class SpringCache implements Cache, NativeCaching {
     var unused = cache.invalidateAsync(bound);
   }
 
-  /**
-   * Stores a value unless the key has one. It does not wait for a commit, because the caller needs
-   * the result.
-   */
+  /** Stores a missing value immediately, even in a transaction, as the caller needs the result. */
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
@@ -687,10 +684,7 @@ public final class SpringCache implements Cache, NativeCaching {
     return policy.transactionAware && CacheTransaction.isActive();
   }
 
-  /**
-   * Returns whether the calling thread's transaction will put, evict or clear this key after its
-   * commit.
-   */
+  /** Returns whether this thread's transaction will put, evict or clear this key on commit. */
   private boolean hasDeferredWrite(Object key) {
     return policy.transactionAware && isChangedInTransaction(key);
   }

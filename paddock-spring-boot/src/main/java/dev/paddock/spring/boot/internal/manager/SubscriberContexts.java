@@ -35,10 +35,7 @@ public final class SubscriberContexts implements MethodInterceptor {
     this.caching = caching;
   }
 
-  /**
-   * Returns a future that completes when the current call's publisher gets a subscriber. Outside
-   * such a call, it is already complete.
-   */
+  /** Returns a future that is pending only while the current call's publisher has no subscriber. */
   static CompletableFuture<?> subscribed() {
     CompletableFuture<?> subscribed = SUBSCRIBED.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;

@@ -43,10 +43,7 @@ final class TransactionalReads {
     this.warnings = new CacheWarnings(cache);
   }
 
-  /**
-   * Warns that results are not cached inside the current transaction, once for each transaction
-   * name.
-   */
+  /** Warns that results are not cached in the current transaction, once per transaction name. */
   void warnNotStored() {
     String transaction =
         Objects.toString(

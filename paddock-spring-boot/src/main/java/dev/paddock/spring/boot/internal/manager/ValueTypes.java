@@ -104,20 +104,14 @@ public final class ValueTypes implements Codec<Object> {
     BASIC_TYPES.forEach(this::encoding);
   }
 
-  /**
-   * Sets the codecs, schema version, class loader and application packages. Call it before the
-   * cache is used.
-   */
+  /** Configures encoding and class loading. Must be called before the cache is used. */
   void open(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
     classes.useApplication(loader, packages);
     version = schemaVersion;
     codecs = chosen;
   }
 
-  /**
-   * Allows this cache to hold a type. {@code source} is the method or property that names the type,
-   * and appears in warnings.
-   */
+  /** Allows a value type. Warnings name its {@code source}, the declaring method or property. */
   public void declare(Type type, String source) {
     classes.declare(type);
     if (TypeNames.isSpecific(type)) {

@@ -405,10 +405,7 @@ public final class CacheOptions {
     return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketed(map, key);
   }
 
-  /**
-   * Returns the property or environment variable that the user should set to change a cache option,
-   * or null for an unknown option.
-   */
+  /** Returns the property or environment variable that sets an option, or null if there is none. */
   static @Nullable String propertyToSet(String cache, PaddockProperties properties, String name) {
     Function<CacheSettings, ? extends @Nullable Object> setting =
         switch (name) {

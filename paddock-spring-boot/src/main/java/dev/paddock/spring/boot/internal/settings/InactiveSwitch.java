@@ -8,10 +8,7 @@ import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Logs;
 
-/**
- * The {@link PaddockSwitch} for {@code paddock.enabled=false}. It reports {@code OFF}, and only
- * logs a warning when asked to switch.
- */
+/** The {@link PaddockSwitch} for {@code paddock.enabled=false}. Switching only logs a warning. */
 public final class InactiveSwitch implements PaddockSwitch {
   @Override
   public ProtectionMode get(String cache) {

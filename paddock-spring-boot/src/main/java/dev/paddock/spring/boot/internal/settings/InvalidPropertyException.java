@@ -6,10 +6,7 @@ package dev.paddock.spring.boot.internal.settings;
 
 import java.util.Objects;
 
-/**
- * Thrown when a property's value is invalid, conflicts with another property, or needs a missing
- * library.
- */
+/** Thrown when a property is invalid, conflicts with another, or needs a missing library. */
 public final class InvalidPropertyException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -101,10 +101,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     return properties;
   }
 
-  /**
-   * Returns a warning if a duration or size is a positive number without a unit, and otherwise
-   * null.
-   */
+  /** Returns a warning if a duration or size is a positive number with no unit, or else null. */
   public static @Nullable String missingUnit(String name, String text, Class<?> type) {
     if ((type != Duration.class && type != DataSize.class)
         || !BARE_NUMBER.matcher(text.strip()).matches()) {
@@ -128,7 +125,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
     private @Nullable PaddockProperties properties;
 
-    /** Whether the context has bound its properties bean. */
+    /** Whether the properties bean was bound before, which makes this binding a refresh. */
     private AtomicBoolean boundBefore = new AtomicBoolean();
 
     /** The name of the environment variable, if this handler binds just one. */

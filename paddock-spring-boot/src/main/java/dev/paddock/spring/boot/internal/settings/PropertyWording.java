@@ -21,10 +21,7 @@ public class PropertyWording extends Wording {
           "maxConcurrentLoads", "paddock.max-concurrent-loads",
           "readFrom", "spring.data.redis.lettuce.read-from");
 
-  /**
-   * Replaces builder option names with property names in the messages of the {@code Paddock} and
-   * {@code LeaseLock} beans.
-   */
+  /** Uses property names in the messages of the {@code Paddock} and {@code LeaseLock} beans. */
   public static class OfEngine extends Wording {
     @Override
     protected String name(String term) {

@@ -116,10 +116,7 @@ public final class AllowedClasses {
     allowed.put(type.getName(), type);
   }
 
-  /**
-   * Resolves a class name from a stored value. A class that is not allowed is rejected without
-   * being initialized.
-   */
+  /** Resolves a stored class name. Rejects a class that is not allowed, without initializing it. */
   Class<?> resolve(String name) {
     Class<?> known = allowed.get(name);
     if (known != null) {

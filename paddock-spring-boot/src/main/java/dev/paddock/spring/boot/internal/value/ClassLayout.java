@@ -48,10 +48,7 @@ final class ClassLayout {
   /** Instance fields by stored name, in component order for a record. */
   final Map<String, Field> fields = new LinkedHashMap<>();
 
-  /**
-   * The static final fields that may hold an instance of this class, such as a Kotlin object's
-   * {@code INSTANCE}.
-   */
+  /** Static final fields that may hold an instance of the class, as in a Kotlin object. */
   final Map<String, Field> constants = new HashMap<>();
 
   /** The JDK collection that the class extends, if any. */

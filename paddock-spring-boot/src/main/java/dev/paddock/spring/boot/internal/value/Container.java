@@ -249,10 +249,7 @@ enum Container {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
-  /**
-   * Returns a live read-only view of the backing collection for read-only kinds that hold items,
-   * and otherwise the collection itself.
-   */
+  /** Wraps the backing collection in a live read-only view, if this kind needs one. */
   Object view(Object backing) {
     return switch (this) {
       case SMALL_LIST_OF, LIST_OF, SINGLETON_LIST, READ_ONLY_LIST ->
