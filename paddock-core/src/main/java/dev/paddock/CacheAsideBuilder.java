@@ -108,7 +108,7 @@ public final class CacheAsideBuilder<V> {
    * @param when {@link ConfirmLoads#AUTO} by default
    */
   public CacheAsideBuilder<V> confirmLoads(ConfirmLoads when) {
-    confirmLoads = CacheBuilder.once("confirmLoads", confirmLoads, requireNonNull(when, "when"));
+    confirmLoads = CacheBuilder.setOnce("confirmLoads", confirmLoads, requireNonNull(when, "when"));
     return this;
   }
 

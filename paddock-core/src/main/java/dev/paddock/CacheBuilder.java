@@ -96,7 +96,7 @@ public final class CacheBuilder<K, V> {
     this.open = open;
   }
 
-  static <T> T once(String option, @Nullable T before, T value) {
+  static <T> T setOnce(String option, @Nullable T before, T value) {
     if (before != null) {
       throw new IllegalStateException(
           option + " was set to " + before + " before; set it once (now: " + value + ")");
@@ -115,7 +115,7 @@ public final class CacheBuilder<K, V> {
   /** Like {@link #loader(KeyLoader)}, with a loader that also receives a {@link LoadContext}. */
   public <K1 extends K> CacheBuilder<K1, V> loader(Loader<K1, V> function) {
     CacheBuilder<K1, V> narrowed = narrowed();
-    narrowed.loader = once("loader", narrowed.loader, requireNonNull(function, "function"));
+    narrowed.loader = setOnce("loader", narrowed.loader, requireNonNull(function, "function"));
     return narrowed;
   }
 
@@ -134,7 +134,7 @@ public final class CacheBuilder<K, V> {
   public <K1 extends K> CacheBuilder<K1, V> bulkLoader(BulkLoader<K1, V> function) {
     CacheBuilder<K1, V> narrowed = narrowed();
     narrowed.bulkLoader =
-        once("bulkLoader", narrowed.bulkLoader, requireNonNull(function, "function"));
+        setOnce("bulkLoader", narrowed.bulkLoader, requireNonNull(function, "function"));
     return narrowed;
   }
 
@@ -146,7 +146,7 @@ public final class CacheBuilder<K, V> {
    *     queued.
    */
   public CacheBuilder<K, V> bulkWindow(Duration duration) {
-    bulkWindow = once("bulkWindow", bulkWindow, Limits.bulkWindow(duration));
+    bulkWindow = setOnce("bulkWindow", bulkWindow, Limits.bulkWindow(duration));
     return this;
   }
 
@@ -154,7 +154,7 @@ public final class CacheBuilder<K, V> {
   public <K1 extends K> CacheBuilder<K1, V> keyFormat(KeyFormat<? super K1> format) {
     CacheBuilder<K1, V> narrowed = narrowed();
     narrowed.keyFormat =
-        CacheBuilder.<KeyFormat<? super K1>>once(
+        CacheBuilder.<KeyFormat<? super K1>>setOnce(
             "keyFormat", narrowed.keyFormat, requireNonNull(format, "format"));
     return narrowed;
   }
@@ -165,7 +165,7 @@ public final class CacheBuilder<K, V> {
    */
   public <K1 extends K> CacheBuilder<K1, V> otherwise(Otherwise<K1, V> choice) {
     CacheBuilder<K1, V> narrowed = narrowed();
-    narrowed.otherwise = once("otherwise", narrowed.otherwise, requireNonNull(choice, "choice"));
+    narrowed.otherwise = setOnce("otherwise", narrowed.otherwise, requireNonNull(choice, "choice"));
     return narrowed;
   }
 
@@ -175,7 +175,7 @@ public final class CacheBuilder<K, V> {
    * #softLoadTimeout}.
    */
   public CacheBuilder<K, V> alwaysFresh() {
-    alwaysFresh = once("alwaysFresh", alwaysFresh, Boolean.TRUE);
+    alwaysFresh = setOnce("alwaysFresh", alwaysFresh, Boolean.TRUE);
     return this;
   }
 
@@ -185,7 +185,7 @@ public final class CacheBuilder<K, V> {
    * @param on true by default
    */
   public CacheBuilder<K, V> enabled(boolean on) {
-    enabled = once("enabled", enabled, on);
+    enabled = setOnce("enabled", enabled, on);
     return this;
   }
 
@@ -195,7 +195,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 1 ms to 10 years; 5 minutes by default
    */
   public CacheBuilder<K, V> timeToLive(Duration duration) {
-    timeToLive = once("timeToLive", timeToLive, Limits.timeToLive(duration, "timeToLive"));
+    timeToLive = setOnce("timeToLive", timeToLive, Limits.checkTimeToLive(duration, "timeToLive"));
     return this;
   }
 
@@ -207,7 +207,8 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> serveStaleFor(Duration duration) {
     serveStaleFor =
-        once("serveStaleFor", serveStaleFor, Limits.checkUpToTenYears(duration, "serveStaleFor"));
+        setOnce(
+            "serveStaleFor", serveStaleFor, Limits.checkUpToTenYears(duration, "serveStaleFor"));
     return this;
   }
 
@@ -224,7 +225,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> failSafeFor(Duration duration) {
     failSafeFor =
-        once("failSafeFor", failSafeFor, Limits.checkUpToTenYears(duration, "failSafeFor"));
+        setOnce("failSafeFor", failSafeFor, Limits.checkUpToTenYears(duration, "failSafeFor"));
     return this;
   }
 
@@ -246,7 +247,7 @@ public final class CacheBuilder<K, V> {
     if (!(beta >= 0 && beta <= 10)) {
       throw new IllegalArgumentException("earlyRefresh must be between 0 and 10, is " + beta);
     }
-    earlyRefresh = once("earlyRefresh", earlyRefresh, beta);
+    earlyRefresh = setOnce("earlyRefresh", earlyRefresh, beta);
     return this;
   }
 
@@ -263,7 +264,7 @@ public final class CacheBuilder<K, V> {
       throw new IllegalArgumentException(
           "earlyRefreshAt must be above 0 and at most 1, is " + part);
     }
-    earlyRefreshAt = once("earlyRefreshAt", earlyRefreshAt, part);
+    earlyRefreshAt = setOnce("earlyRefreshAt", earlyRefreshAt, part);
     return this;
   }
 
@@ -274,7 +275,7 @@ public final class CacheBuilder<K, V> {
    * @param part 0 to 0.5; 0.1 by default
    */
   public CacheBuilder<K, V> jitter(double part) {
-    jitter = once("jitter", jitter, checkedJitter(part));
+    jitter = setOnce("jitter", jitter, checkedJitter(part));
     return this;
   }
 
@@ -286,7 +287,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> negativeTimeToLive(Duration duration) {
     negativeTimeToLive =
-        once(
+        setOnce(
             "negativeTimeToLive",
             negativeTimeToLive,
             Limits.checkUpToTenYears(duration, "negativeTimeToLive"));
@@ -308,7 +309,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    */
   public CacheBuilder<K, V> maxWait(Duration duration) {
-    maxWait = once("maxWait", maxWait, Limits.maxWait(duration));
+    maxWait = setOnce("maxWait", maxWait, Limits.maxWait(duration));
     return this;
   }
 
@@ -329,7 +330,7 @@ public final class CacheBuilder<K, V> {
    * @param on false by default, and true in Spring
    */
   public CacheBuilder<K, V> adaptiveWaiting(boolean on) {
-    adaptiveWaiting = once("adaptiveWaiting", adaptiveWaiting, on);
+    adaptiveWaiting = setOnce("adaptiveWaiting", adaptiveWaiting, on);
     return this;
   }
 
@@ -351,7 +352,8 @@ public final class CacheBuilder<K, V> {
    * @throws IllegalArgumentException if it is not between 1 ms and 1 day
    */
   public CacheBuilder<K, V> leaseTime(Duration duration) {
-    leaseTime = once("leaseTime", leaseTime, Limits.checkPositiveUpToOneDay(duration, "leaseTime"));
+    leaseTime =
+        setOnce("leaseTime", leaseTime, Limits.checkPositiveUpToOneDay(duration, "leaseTime"));
     return this;
   }
 
@@ -364,7 +366,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> leaseFloor(Duration duration) {
     leaseFloor =
-        once("leaseFloor", leaseFloor, Limits.checkPositiveUpToOneDay(duration, "leaseFloor"));
+        setOnce("leaseFloor", leaseFloor, Limits.checkPositiveUpToOneDay(duration, "leaseFloor"));
     return this;
   }
 
@@ -377,7 +379,7 @@ public final class CacheBuilder<K, V> {
    *     #leaseTime} is set, renewal is off, or {@code maxWait} does not exceed the floor.
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
-    leaseCap = once("leaseCap", leaseCap, Limits.checkPositiveUpToOneDay(duration, "leaseCap"));
+    leaseCap = setOnce("leaseCap", leaseCap, Limits.checkPositiveUpToOneDay(duration, "leaseCap"));
     return this;
   }
 
@@ -388,7 +390,7 @@ public final class CacheBuilder<K, V> {
    * @param enabled true by default
    */
   public CacheBuilder<K, V> renewal(boolean enabled) {
-    renewal = once("renewal", renewal, enabled);
+    renewal = setOnce("renewal", renewal, enabled);
     return this;
   }
 
@@ -404,7 +406,8 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> maxLoadTime(Duration duration) {
     maxLoadTime =
-        once("maxLoadTime", maxLoadTime, Limits.checkPositiveUpToOneDay(duration, "maxLoadTime"));
+        setOnce(
+            "maxLoadTime", maxLoadTime, Limits.checkPositiveUpToOneDay(duration, "maxLoadTime"));
     return this;
   }
 
@@ -421,7 +424,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> softLoadTimeout(Duration duration) {
     softLoadTimeout =
-        once(
+        setOnce(
             "softLoadTimeout",
             softLoadTimeout,
             Limits.checkPositiveUpToOneDay(duration, "softLoadTimeout"));
@@ -442,7 +445,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> hardLoadTimeout(Duration duration) {
     hardLoadTimeout =
-        once(
+        setOnce(
             "hardLoadTimeout",
             hardLoadTimeout,
             Limits.checkPositiveUpToOneDay(duration, "hardLoadTimeout"));
@@ -461,7 +464,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (no backoff) to 1 day; 1 second by default
    */
   public CacheBuilder<K, V> coolDown(Duration duration) {
-    coolDown = once("coolDown", coolDown, Limits.checkUpToOneDay(duration, "coolDown"));
+    coolDown = setOnce("coolDown", coolDown, Limits.checkUpToOneDay(duration, "coolDown"));
     return this;
   }
 
@@ -473,7 +476,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 to 1 day; 0 by default
    */
   public CacheBuilder<K, V> holdOff(Duration duration) {
-    holdOff = once("holdOff", holdOff, Limits.checkUpToOneDay(duration, "holdOff"));
+    holdOff = setOnce("holdOff", holdOff, Limits.checkUpToOneDay(duration, "holdOff"));
     return this;
   }
 
@@ -488,7 +491,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> outageTimeToLive(Duration duration) {
     outageTimeToLive =
-        once(
+        setOnce(
             "outageTimeToLive",
             outageTimeToLive,
             Limits.checkUpToOneDay(duration, "outageTimeToLive"));
@@ -515,10 +518,10 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> maxConcurrentLoads(int loads) {
     maxConcurrentLoads =
-        once(
+        setOnce(
             "maxConcurrentLoads",
             maxConcurrentLoads,
-            Limits.atLeast(loads, 1, "maxConcurrentLoads"));
+            Limits.checkAtLeast(loads, 1, "maxConcurrentLoads"));
     return this;
   }
 
@@ -530,7 +533,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> maxQueuedLoads(int loads) {
     maxQueuedLoads =
-        once("maxQueuedLoads", maxQueuedLoads, Limits.atLeast(loads, 0, "maxQueuedLoads"));
+        setOnce("maxQueuedLoads", maxQueuedLoads, Limits.checkAtLeast(loads, 0, "maxQueuedLoads"));
     return this;
   }
 
@@ -554,7 +557,7 @@ public final class CacheBuilder<K, V> {
    *     equal
    */
   public CacheBuilder<K, V> loadLimit(LoadLimit limit) {
-    loadLimit = once("loadLimit", loadLimit, requireNonNull(limit, "loadLimit"));
+    loadLimit = setOnce("loadLimit", loadLimit, requireNonNull(limit, "loadLimit"));
     return this;
   }
 
@@ -567,7 +570,7 @@ public final class CacheBuilder<K, V> {
    * @throws IllegalArgumentException if it is longer, or has an unpaired surrogate
    */
   public CacheBuilder<K, V> keyPrefix(String prefix) {
-    keyPrefix = once("keyPrefix", keyPrefix, checkedPrefix(prefix));
+    keyPrefix = setOnce("keyPrefix", keyPrefix, checkedPrefix(prefix));
     return this;
   }
 
@@ -577,7 +580,7 @@ public final class CacheBuilder<K, V> {
    * @param bytes 0 or more; by default nothing is compressed
    */
   public CacheBuilder<K, V> compressAbove(int bytes) {
-    compressAbove = once("compressAbove", compressAbove, checkedBytes(bytes, "compressAbove"));
+    compressAbove = setOnce("compressAbove", compressAbove, checkedBytes(bytes, "compressAbove"));
     return this;
   }
 
@@ -589,7 +592,7 @@ public final class CacheBuilder<K, V> {
    * @param bytes 0 or more; 16 MiB by default
    */
   public CacheBuilder<K, V> maxValueBytes(int bytes) {
-    maxValueBytes = once("maxValueBytes", maxValueBytes, checkedBytes(bytes, "maxValueBytes"));
+    maxValueBytes = setOnce("maxValueBytes", maxValueBytes, checkedBytes(bytes, "maxValueBytes"));
     return this;
   }
 
@@ -603,7 +606,7 @@ public final class CacheBuilder<K, V> {
     if (keys < 1 || keys > 5_000) {
       throw new IllegalArgumentException("maxBulkSize must be between 1 and 5000 keys, is " + keys);
     }
-    maxBulkSize = once("maxBulkSize", maxBulkSize, keys);
+    maxBulkSize = setOnce("maxBulkSize", maxBulkSize, keys);
     return this;
   }
 
@@ -624,7 +627,8 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> nearMaxEntries(long entries) {
     nearMaxEntries =
-        once("nearMaxEntries", nearMaxEntries, Limits.atLeast(entries, 1, "nearMaxEntries"));
+        setOnce(
+            "nearMaxEntries", nearMaxEntries, Limits.checkAtLeast(entries, 1, "nearMaxEntries"));
     return this;
   }
 
@@ -639,7 +643,10 @@ public final class CacheBuilder<K, V> {
       long weight, NearWeigher<? super K1, ? super V> weigher) {
     CacheBuilder<K1, V> narrowed = narrowed();
     narrowed.nearMaxWeight =
-        once("nearMaxWeight", narrowed.nearMaxWeight, Limits.atLeast(weight, 1, "nearMaxWeight"));
+        setOnce(
+            "nearMaxWeight",
+            narrowed.nearMaxWeight,
+            Limits.checkAtLeast(weight, 1, "nearMaxWeight"));
     narrowed.nearWeigher = requireNonNull(weigher, "weigher");
     return narrowed;
   }
@@ -653,7 +660,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> nearTimeToLive(Duration duration) {
     nearTimeToLive =
-        once(
+        setOnce(
             "nearTimeToLive",
             nearTimeToLive,
             Limits.checkPositiveUpToOneDay(duration, "nearTimeToLive"));
@@ -673,7 +680,7 @@ public final class CacheBuilder<K, V> {
    * @param lag 0 to 1 hour; 1 second suits most caches
    */
   public CacheBuilder<K, V> tagLag(Duration lag) {
-    tagLag = once("tagLag", tagLag, Limits.checkUpToOneHour(lag, "tagLag"));
+    tagLag = setOnce("tagLag", tagLag, Limits.checkUpToOneHour(lag, "tagLag"));
     return this;
   }
 
@@ -686,7 +693,7 @@ public final class CacheBuilder<K, V> {
    * @param skew 0 to 1 hour; 100 ms by default
    */
   public CacheBuilder<K, V> tagSkew(Duration skew) {
-    tagSkew = once("tagSkew", tagSkew, Limits.checkUpToOneHour(skew, "tagSkew"));
+    tagSkew = setOnce("tagSkew", tagSkew, Limits.checkUpToOneHour(skew, "tagSkew"));
     return this;
   }
 
@@ -702,7 +709,7 @@ public final class CacheBuilder<K, V> {
    * @param on false by default: refreshes run in the background
    */
   public CacheBuilder<K, V> refreshOnCaller(boolean on) {
-    refreshOnCaller = once("refreshOnCaller", refreshOnCaller, on);
+    refreshOnCaller = setOnce("refreshOnCaller", refreshOnCaller, on);
     return this;
   }
 
@@ -716,7 +723,7 @@ public final class CacheBuilder<K, V> {
    *     it returns must run the given task on the same thread. None by default
    */
   public CacheBuilder<K, V> taskDecorator(UnaryOperator<Runnable> decorator) {
-    taskDecorator = once("taskDecorator", taskDecorator, requireNonNull(decorator, "decorator"));
+    taskDecorator = setOnce("taskDecorator", taskDecorator, requireNonNull(decorator, "decorator"));
     return this;
   }
 
@@ -730,7 +737,7 @@ public final class CacheBuilder<K, V> {
    *     caching
    */
   public CacheBuilder<K, V> copyValues(boolean on) {
-    copyValues = once("copyValues", copyValues, on);
+    copyValues = setOnce("copyValues", copyValues, on);
     return this;
   }
 
@@ -743,7 +750,7 @@ public final class CacheBuilder<K, V> {
    * @param on true by default
    */
   public CacheBuilder<K, V> shareUncachedResults(boolean on) {
-    shareUncachedResults = once("shareUncachedResults", shareUncachedResults, on);
+    shareUncachedResults = setOnce("shareUncachedResults", shareUncachedResults, on);
     return this;
   }
 
@@ -757,10 +764,10 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> maxQueuedInvalidations(int invalidations) {
     maxQueuedInvalidations =
-        once(
+        setOnce(
             "maxQueuedInvalidations",
             maxQueuedInvalidations,
-            Limits.atLeast(invalidations, 1, "maxQueuedInvalidations"));
+            Limits.checkAtLeast(invalidations, 1, "maxQueuedInvalidations"));
     return this;
   }
 
@@ -773,7 +780,7 @@ public final class CacheBuilder<K, V> {
    * @param on false by default
    */
   public CacheBuilder<K, V> returnWhenQueued(boolean on) {
-    returnWhenQueued = once("returnWhenQueued", returnWhenQueued, on);
+    returnWhenQueued = setOnce("returnWhenQueued", returnWhenQueued, on);
     return this;
   }
 
@@ -811,12 +818,12 @@ public final class CacheBuilder<K, V> {
    * @throws PaddockClosedException if the {@link Paddock} is closed
    */
   public <K1 extends K> Cache<K1, V> build() {
-    Duration ttl = or(timeToLive, Duration.ofMinutes(5));
-    Duration stale = or(serveStaleFor, Duration.ZERO);
-    Duration cap = or(leaseCap, Limits.MAX_DEFAULT_LEASE_CAP);
+    Duration ttl = orDefault(timeToLive, Duration.ofMinutes(5));
+    Duration stale = orDefault(serveStaleFor, Duration.ZERO);
+    Duration cap = orDefault(leaseCap, Limits.MAX_DEFAULT_LEASE_CAP);
     Duration usualFloor =
         leaseTime == null ? min(Duration.ofSeconds(1), cap) : Duration.ofMillis(100);
-    Duration floor = or(leaseFloor, usualFloor);
+    Duration floor = orDefault(leaseFloor, usualFloor);
     if (floor.compareTo(cap) > 0) {
       throw new IllegalStateException(
           "leaseFloor "
@@ -825,8 +832,8 @@ public final class CacheBuilder<K, V> {
               + cap
               + ": lower the floor or raise the cap");
     }
-    Duration wait = or(maxWait, Duration.ofSeconds(5));
-    boolean renewed = or(renewal, Boolean.TRUE);
+    Duration wait = orDefault(maxWait, Duration.ofSeconds(5));
+    boolean renewed = orDefault(renewal, Boolean.TRUE);
     Duration lease = leaseTime;
     if (lease == null) {
       if (leaseCap == null && renewed) {
@@ -843,10 +850,10 @@ public final class CacheBuilder<K, V> {
               + cap
               + ": change one of them");
     }
-    Duration failSafe = or(failSafeFor, Duration.ZERO);
-    Duration loadTime = or(maxLoadTime, Duration.ofSeconds(30));
+    Duration failSafe = orDefault(failSafeFor, Duration.ZERO);
+    Duration loadTime = orDefault(maxLoadTime, Duration.ofSeconds(30));
     checkTimeouts(stale, failSafe, loadTime);
-    if (or(earlyRefresh, 0.0) > 0 && or(earlyRefreshAt, 1.0) < 1) {
+    if (orDefault(earlyRefresh, 0.0) > 0 && orDefault(earlyRefreshAt, 1.0) < 1) {
       throw new IllegalStateException(
           "earlyRefresh "
               + earlyRefresh
@@ -871,9 +878,9 @@ public final class CacheBuilder<K, V> {
                 stale,
                 failSafe,
                 alwaysFresh == null,
-                or(jitter, 0.1),
-                or(earlyRefresh, 0.0),
-                or(earlyRefreshAt, 1.0),
+                orDefault(jitter, 0.1),
+                orDefault(earlyRefresh, 0.0),
+                orDefault(earlyRefreshAt, 1.0),
                 negative,
                 wait,
                 otherwise == null ? Otherwise.fail() : otherwise,
@@ -885,31 +892,31 @@ public final class CacheBuilder<K, V> {
                 loadTime,
                 softLoadTimeout,
                 hardLoadTimeout,
-                or(coolDown, Duration.ofSeconds(1)),
-                or(holdOff, Duration.ZERO),
-                or(outageTimeToLive, Duration.ofSeconds(5)),
-                or(maxConcurrentLoads, Integer.MAX_VALUE),
-                or(maxQueuedLoads, 1_000),
-                or(keyPrefix, ""),
-                or(compressAbove, Integer.MAX_VALUE),
-                or(maxValueBytes, 16 * 1024 * 1024),
-                or(maxBulkSize, 500),
+                orDefault(coolDown, Duration.ofSeconds(1)),
+                orDefault(holdOff, Duration.ZERO),
+                orDefault(outageTimeToLive, Duration.ofSeconds(5)),
+                orDefault(maxConcurrentLoads, Integer.MAX_VALUE),
+                orDefault(maxQueuedLoads, 1_000),
+                orDefault(keyPrefix, ""),
+                orDefault(compressAbove, Integer.MAX_VALUE),
+                orDefault(maxValueBytes, 16 * 1024 * 1024),
+                orDefault(maxBulkSize, 500),
                 bulkLoader,
-                or(bulkWindow, Duration.ofMillis(2)),
-                or(nearMaxEntries, or(nearMaxWeight, 0L)),
+                orDefault(bulkWindow, Duration.ofMillis(2)),
+                orDefault(nearMaxEntries, orDefault(nearMaxWeight, 0L)),
                 nearWeigher,
-                or(nearTimeToLive, Duration.ofSeconds(5)),
+                orDefault(nearTimeToLive, Duration.ofSeconds(5)),
                 tagLag,
-                or(tagSkew, Duration.ofMillis(100)),
+                orDefault(tagSkew, Duration.ofMillis(100)),
                 loadLimit,
-                or(refreshOnCaller, false),
+                orDefault(refreshOnCaller, false),
                 taskDecorator,
-                or(copyValues, true),
-                or(shareUncachedResults, true),
-                or(maxQueuedInvalidations, 10_000),
-                or(returnWhenQueued, false),
-                or(adaptiveWaiting, false)),
-            or(copyValues, false));
+                orDefault(copyValues, true),
+                orDefault(shareUncachedResults, true),
+                orDefault(maxQueuedInvalidations, 10_000),
+                orDefault(returnWhenQueued, false),
+                orDefault(adaptiveWaiting, false)),
+            orDefault(copyValues, false));
     if (enabled != null) {
       cache.setEnabled(enabled);
     }
@@ -990,7 +997,7 @@ public final class CacheBuilder<K, V> {
     return (CacheBuilder<K1, V>) this;
   }
 
-  private static <T> T or(@Nullable T value, T otherwise) {
+  private static <T> T orDefault(@Nullable T value, T otherwise) {
     return value == null ? otherwise : value;
   }
 

@@ -115,7 +115,7 @@ public final class CallOptions<K, V> {
         maxWait,
         otherwise,
         staleAllowed,
-        Limits.timeToLive(duration, "timeToLive"),
+        Limits.checkTimeToLive(duration, "timeToLive"),
         missExpected,
         bypassed,
         tags);

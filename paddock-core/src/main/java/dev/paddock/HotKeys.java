@@ -87,7 +87,7 @@ public final class HotKeys implements PaddockListener {
    * @throws IllegalArgumentException if it is less than 1
    */
   public static HotKeys create(int trackedKeys) {
-    return new HotKeys(Limits.atLeast(trackedKeys, 1, "trackedKeys"));
+    return new HotKeys(Limits.checkAtLeast(trackedKeys, 1, "trackedKeys"));
   }
 
   @Override
@@ -161,7 +161,7 @@ public final class HotKeys implements PaddockListener {
   }
 
   private List<HotKey> top(int most, ToLongFunction<HotKey> by) {
-    Limits.atLeast(most, 1, "most");
+    Limits.checkAtLeast(most, 1, "most");
     return counts.entrySet().stream()
         .map(
             entry ->

@@ -86,7 +86,8 @@ public final class Paddock implements AutoCloseable {
    * @throws IllegalArgumentException if the name is malformed
    */
   public <K, V> CacheBuilder<K, V> cache(String name, Codec<V> codec) {
-    return new CacheBuilder<>(checked(name), requireNonNull(codec, "codec"), engine::openCache);
+    return new CacheBuilder<>(
+        checkCacheName(name), requireNonNull(codec, "codec"), engine::openCache);
   }
 
   /**
@@ -101,11 +102,11 @@ public final class Paddock implements AutoCloseable {
    */
   public <V> CacheAsideBuilder<V> cacheAside(String name, Codec<V> codec) {
     return new CacheAsideBuilder<>(
-        new CacheBuilder<>(checked(name), RawValues.INSTANCE, engine::openAdopted),
+        new CacheBuilder<>(checkCacheName(name), RawValues.INSTANCE, engine::openAdopted),
         requireNonNull(codec, "codec"));
   }
 
-  private static String checked(String name) {
+  private static String checkCacheName(String name) {
     requireNonNull(name, "name");
     if (name.isEmpty()
         || name.length() > 100
@@ -233,7 +234,7 @@ public final class Paddock implements AutoCloseable {
 
     private Builder() {}
 
-    private static <T> T once(String option, @Nullable T before, T value) {
+    private static <T> T setOnce(String option, @Nullable T before, T value) {
       if (before != null) {
         throw new IllegalStateException(option + " was set before; set it once");
       }
@@ -271,7 +272,7 @@ public final class Paddock implements AutoCloseable {
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(StoreFactory factory) {
-      store = once("store", store, requireNonNull(factory, "factory"));
+      store = setOnce("store", store, requireNonNull(factory, "factory"));
       return this;
     }
 
@@ -283,7 +284,8 @@ public final class Paddock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder environment(Environment surroundings) {
-      environment = once("environment", environment, requireNonNull(surroundings, "surroundings"));
+      environment =
+          setOnce("environment", environment, requireNonNull(surroundings, "surroundings"));
       return this;
     }
 
@@ -296,7 +298,7 @@ public final class Paddock implements AutoCloseable {
      */
     public Builder connectTimeout(Duration duration) {
       connectTimeout =
-          once(
+          setOnce(
               "connectTimeout",
               connectTimeout,
               Limits.checkPositiveUpToOneDay(duration, "connectTimeout"));
@@ -319,7 +321,7 @@ public final class Paddock implements AutoCloseable {
      */
     public Builder commandTimeout(Duration duration) {
       commandTimeout =
-          once(
+          setOnce(
               "commandTimeout",
               commandTimeout,
               Limits.checkPositiveUpToOneDay(duration, "commandTimeout"));
@@ -334,7 +336,7 @@ public final class Paddock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder closeOnShutdown(boolean enabled) {
-      shutdownHook = once("closeOnShutdown", shutdownHook, enabled);
+      shutdownHook = setOnce("closeOnShutdown", shutdownHook, enabled);
       return this;
     }
 
@@ -351,7 +353,7 @@ public final class Paddock implements AutoCloseable {
      * @since 0.1.0
      */
     public Builder startWithoutStore(boolean enabled) {
-      withoutStore = once("startWithoutStore", withoutStore, enabled);
+      withoutStore = setOnce("startWithoutStore", withoutStore, enabled);
       return this;
     }
 
@@ -365,10 +367,10 @@ public final class Paddock implements AutoCloseable {
      */
     public Builder maxConcurrentLoads(int loads) {
       maxConcurrentLoads =
-          once(
+          setOnce(
               "maxConcurrentLoads",
               maxConcurrentLoads,
-              Limits.atLeast(loads, 1, "maxConcurrentLoads"));
+              Limits.checkAtLeast(loads, 1, "maxConcurrentLoads"));
       return this;
     }
 
@@ -382,7 +384,8 @@ public final class Paddock implements AutoCloseable {
      */
     public Builder maxQueuedLoads(int loads) {
       maxQueuedLoads =
-          once("maxQueuedLoads", maxQueuedLoads, Limits.atLeast(loads, 0, "maxQueuedLoads"));
+          setOnce(
+              "maxQueuedLoads", maxQueuedLoads, Limits.checkAtLeast(loads, 0, "maxQueuedLoads"));
       return this;
     }
 

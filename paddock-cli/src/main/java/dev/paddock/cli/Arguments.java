@@ -19,7 +19,7 @@ final class Arguments {
 
   private Arguments() {}
 
-  static boolean areReadable(String[] args) {
+  static boolean wereDecodedCorrectly(String[] args) {
     byte[] commandLine;
     try {
       commandLine = Files.readAllBytes(COMMAND_LINE);
@@ -27,7 +27,7 @@ final class Arguments {
       // Without /proc, only the JVM's own replacement characters can be detected.
       commandLine = new byte[0];
     }
-    return areReadable(args, System.getProperty("sun.jnu.encoding", ""), commandLine);
+    return wereDecodedCorrectly(args, System.getProperty("sun.jnu.encoding", ""), commandLine);
   }
 
   /**
@@ -36,7 +36,7 @@ final class Arguments {
    * @param encoding the charset that the JVM used to decode them
    * @param commandLine the raw command line: NUL-terminated strings, ending with the arguments
    */
-  static boolean areReadable(String[] args, String encoding, byte[] commandLine) {
+  static boolean wereDecodedCorrectly(String[] args, String encoding, byte[] commandLine) {
     boolean hasQuestionMark = false;
     for (String arg : args) {
       if (arg.indexOf('\uFFFD') >= 0) {

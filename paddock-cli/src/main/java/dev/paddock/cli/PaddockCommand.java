@@ -47,15 +47,15 @@ import picocli.CommandLine.Spec;
 public final class PaddockCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  private static final String NO_UNSAFE = "io.netty.noUnsafe";
+  private static final String NETTY_NO_UNSAFE_PROPERTY = "io.netty.noUnsafe";
   private static final Logger ENGINE_LOG = Logger.getLogger("dev.paddock");
 
   public static void main(String[] args) {
-    if (System.getProperty(NO_UNSAFE) == null) {
+    if (System.getProperty(NETTY_NO_UNSAFE_PROPERTY) == null) {
       // Must be set before Netty loads. Java 24 and later warn about its use of Unsafe.
-      System.setProperty(NO_UNSAFE, "true");
+      System.setProperty(NETTY_NO_UNSAFE_PROPERTY, "true");
     }
-    if (!Arguments.areReadable(args)) {
+    if (!Arguments.wereDecodedCorrectly(args)) {
       System.err.println(
           "The arguments contain characters that Java can't read in this locale: set"
               + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");

@@ -29,7 +29,8 @@ final class ArgumentsTest {
   void argument_isReadable_unlessTheJvmHasReplacedACharacter(
       String arg, String typed, String encoding, boolean readable) {
     byte[] parts = (typed.replace(' ', '\0') + '\0').getBytes(UTF_8);
-    assertThat(Arguments.areReadable(new String[] {arg}, encoding, parts)).isEqualTo(readable);
+    assertThat(Arguments.wereDecodedCorrectly(new String[] {arg}, encoding, parts))
+        .isEqualTo(readable);
   }
 
   @Test

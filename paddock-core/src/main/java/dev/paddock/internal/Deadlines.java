@@ -22,22 +22,22 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
  */
 public final class Deadlines {
   /** The number of queues, which must be a power of two. */
-  private static final int QUEUES = 16;
+  private static final int QUEUE_COUNT = 16;
 
   /** No deadline is extended by more than this many timeouts. */
-  private static final int MAX_EXTENSION = 60;
+  private static final int MAX_EXTRA_TIMEOUTS = 60;
 
   /** A timer that fires later than this indicates that the JVM was paused or starved of CPU. */
-  private static final long PAUSE_NANOS = 50_000_000;
+  private static final long JVM_PAUSE_THRESHOLD_NANOS = 50_000_000;
 
   private final Environment env;
   private final long timeoutNanos;
-  private final Queue[] queues = new Queue[QUEUES];
+  private final Queue[] queues = new Queue[QUEUE_COUNT];
 
   public Deadlines(Environment env, long timeoutNanos) {
     this.env = env;
     this.timeoutNanos = timeoutNanos;
-    for (int i = 0; i < QUEUES; i++) {
+    for (int i = 0; i < QUEUE_COUNT; i++) {
       queues[i] = new Queue();
     }
   }
@@ -51,11 +51,11 @@ public final class Deadlines {
     private static final AtomicIntegerFieldUpdater<Deadline> DONE =
         AtomicIntegerFieldUpdater.newUpdater(Deadline.class, "done");
 
-    private long atNanos;
+    private long dueNanos;
     private volatile int done;
 
     /** Called when the deadline passes or is expired early, unless {@link #finish} came first. */
-    protected abstract void expired();
+    protected abstract void onExpired();
 
     /** Returns how long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
     protected long silentNanos() {
@@ -73,15 +73,15 @@ public final class Deadlines {
 
     private void expire() {
       if (finish()) {
-        expired();
+        onExpired();
       }
     }
   }
 
   public void start(Object key, Deadline deadline) {
-    deadline.atNanos = env.nanoTime() + timeoutNanos;
+    deadline.dueNanos = env.nanoTime() + timeoutNanos;
     int hash = key.hashCode();
-    queues[(hash ^ (hash >>> 16)) & (QUEUES - 1)].add(deadline);
+    queues[(hash ^ (hash >>> 16)) & (QUEUE_COUNT - 1)].add(deadline);
   }
 
   /** Expires all pending deadlines immediately. */
@@ -121,7 +121,7 @@ public final class Deadlines {
 
     /** Schedules the next check, soon enough to notice a JVM pause that ends before a deadline. */
     private void schedule(long delayNanos) {
-      long delay = Math.min(delayNanos, Math.max(PAUSE_NANOS, timeoutNanos / 4));
+      long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;
       env.schedule(() -> tick(planned), delay);
     }
@@ -132,7 +132,7 @@ public final class Deadlines {
       long next = Long.MAX_VALUE;
       lock.lock();
       try {
-        if (now - plannedNanos > PAUSE_NANOS) {
+        if (now - plannedNanos > JVM_PAUSE_THRESHOLD_NANOS) {
           long grace = Math.min(now - plannedNanos, timeoutNanos);
           graceEndNanos = now + Math.max(grace, graceEndNanos - now);
         }
@@ -142,8 +142,8 @@ public final class Deadlines {
           again.forEach(deadline -> extendOrCollect(deadline, now, due));
         }
         for (Deadline head = waiting.peek(); head != null; head = waiting.peek()) {
-          if (!head.isDone() && head.atNanos - now > 0) {
-            next = head.atNanos - now;
+          if (!head.isDone() && head.dueNanos - now > 0) {
+            next = head.dueNanos - now;
             break;
           }
           extendOrCollect(head, now, due);
@@ -167,7 +167,7 @@ public final class Deadlines {
         return;
       }
       long left = Math.max(timeoutNanos - deadline.silentNanos(), graceEndNanos - now);
-      if (left <= 0 || (now - deadline.atNanos) / timeoutNanos >= MAX_EXTENSION) {
+      if (left <= 0 || (now - deadline.dueNanos) / timeoutNanos >= MAX_EXTRA_TIMEOUTS) {
         due.add(deadline);
         return;
       }

@@ -39,34 +39,34 @@ public final class Limits {
     return Collections.min(List.of(cap, MAX_DEFAULT_LEASE_CAP));
   }
 
-  public static Duration timeToLive(Duration value, String option) {
-    return between(value, option, ONE_MILLI, TEN_YEARS);
+  public static Duration checkTimeToLive(Duration value, String option) {
+    return checkBetween(value, option, ONE_MILLI, TEN_YEARS);
   }
 
   public static Duration checkUpToTenYears(Duration value, String option) {
-    return between(value, option, Duration.ZERO, TEN_YEARS);
+    return checkBetween(value, option, Duration.ZERO, TEN_YEARS);
   }
 
   public static Duration maxWait(Duration value) {
-    return between(value, "maxWait", Duration.ZERO, ONE_DAY);
+    return checkBetween(value, "maxWait", Duration.ZERO, ONE_DAY);
   }
 
   public static Duration checkPositiveUpToOneDay(Duration value, String option) {
-    return between(value, option, ONE_MILLI, ONE_DAY);
+    return checkBetween(value, option, ONE_MILLI, ONE_DAY);
   }
 
   public static Duration checkUpToOneDay(Duration value, String option) {
-    return between(value, option, Duration.ZERO, ONE_DAY);
+    return checkBetween(value, option, Duration.ZERO, ONE_DAY);
   }
 
-  public static int atLeast(int value, int min, String option) {
+  public static int checkAtLeast(int value, int min, String option) {
     if (value < min) {
       throw new IllegalArgumentException(option + " must be at least " + min + ", is " + value);
     }
     return value;
   }
 
-  public static long atLeast(long value, long min, String option) {
+  public static long checkAtLeast(long value, long min, String option) {
     if (value < min) {
       throw new IllegalArgumentException(option + " must be at least " + min + ", is " + value);
     }
@@ -74,11 +74,11 @@ public final class Limits {
   }
 
   public static Duration checkUpToOneHour(Duration value, String option) {
-    return between(value, option, Duration.ZERO, Duration.ofHours(1));
+    return checkBetween(value, option, Duration.ZERO, Duration.ofHours(1));
   }
 
   public static Duration bulkWindow(Duration value) {
-    return between(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
+    return checkBetween(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
   }
 
   /** Encodes text as UTF-8. An error names the text by {@code what}, and omits its content. */
@@ -119,7 +119,7 @@ public final class Limits {
     return List.copyOf(all);
   }
 
-  private static Duration between(Duration value, String option, Duration min, Duration max) {
+  private static Duration checkBetween(Duration value, String option, Duration min, Duration max) {
     requireNonNull(value, option);
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(

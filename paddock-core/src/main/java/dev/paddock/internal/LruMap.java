@@ -62,16 +62,16 @@ public final class LruMap<K, V> {
 
   /** Stores a value. If the value alone exceeds the maximum weight, removes the key instead. */
   public void put(K key, V value) {
-    change(
+    updateUnderLock(
         () -> {
-          subtract(entries.remove(key));
+          subtractWeight(entries.remove(key));
           if (weigher.applyAsInt(value) <= maxWeight) {
             entries.put(key, value);
             weight += weigher.applyAsInt(value);
           }
           Iterator<V> oldestFirst = entries.values().iterator();
           while (weight > maxWeight) {
-            subtract(oldestFirst.next());
+            subtractWeight(oldestFirst.next());
             oldestFirst.remove();
           }
         });
@@ -79,12 +79,12 @@ public final class LruMap<K, V> {
 
   public void remove(K key) {
     if (!empty) {
-      change(() -> subtract(entries.remove(key)));
+      updateUnderLock(() -> subtractWeight(entries.remove(key)));
     }
   }
 
   public void removeIf(Predicate<V> test) {
-    change(
+    updateUnderLock(
         () -> {
           entries.values().removeIf(test);
           weight = entries.values().stream().mapToLong(weigher::applyAsInt).sum();
@@ -95,11 +95,11 @@ public final class LruMap<K, V> {
     removeIf(value -> true);
   }
 
-  private void subtract(@Nullable V removed) {
+  private void subtractWeight(@Nullable V removed) {
     weight -= removed == null ? 0 : weigher.applyAsInt(removed);
   }
 
-  private void change(Runnable change) {
+  private void updateUnderLock(Runnable change) {
     lock.lock();
     try {
       change.run();

@@ -32,7 +32,7 @@ public final class RetryingStoreOpener<S> {
   private final Supplier<S> open;
   private final Consumer<S> discard;
   private final ShortLock lock = new ShortLock();
-  private final AtomicReference<@Nullable Runnable> deferred = new AtomicReference<>();
+  private final AtomicReference<@Nullable Runnable> deferredAttempt = new AtomicReference<>();
   private volatile @Nullable S opened;
   private volatile @Nullable RuntimeException failure;
   private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
@@ -74,7 +74,7 @@ public final class RetryingStoreOpener<S> {
    */
   public void openOnDemand(String outageText) {
     firstAttempt = new CompletableFuture<>();
-    deferred.set(
+    deferredAttempt.set(
         () -> {
           try {
             publish(open.get());
@@ -107,7 +107,7 @@ public final class RetryingStoreOpener<S> {
    * attempt ends, and never fails.
    */
   public CompletableFuture<Boolean> startIfDeferred() {
-    Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
+    Runnable attempt = isDeferred() ? deferredAttempt.getAndSet(null) : null;
     if (attempt != null) {
       try {
         env.executor().execute(attempt);
@@ -121,10 +121,10 @@ public final class RetryingStoreOpener<S> {
 
   /** Returns true if the store opens on demand and has not been needed yet. */
   public boolean isDeferred() {
-    return deferred.get() != null;
+    return deferredAttempt.get() != null;
   }
 
-  public boolean hasTried() {
+  public boolean hasFirstAttemptEnded() {
     return firstAttempt.isDone();
   }
 
@@ -234,7 +234,7 @@ public final class RetryingStoreOpener<S> {
     }
   }
 
-  public @Nullable S opened() {
+  public @Nullable S openedStore() {
     return opened;
   }
 

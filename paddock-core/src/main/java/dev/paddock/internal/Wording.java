@@ -27,17 +27,17 @@ public class Wording {
 
   public static final Wording JAVA = new Wording();
 
-  private static final Pattern TERM =
+  private static final Pattern OPTION_NAME =
       Pattern.compile(
           String.join("|", PERMITS, Pattern.quote(FALLBACK), OUTBOX, CODEC)
               + "|(?<![\\w.\\[-])[a-z]+(?:[A-Z][a-z]+)+\\b");
-  private static final ThreadLocal<@Nullable Wording> BUILDING = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Wording> CURRENT = new ThreadLocal<>();
 
   protected Wording() {}
 
   /** Returns the wording of the enclosing {@link #build} call, or {@link #JAVA} outside one. */
   public static Wording current() {
-    return Objects.requireNonNullElse(BUILDING.get(), JAVA);
+    return Objects.requireNonNullElse(CURRENT.get(), JAVA);
   }
 
   /**
@@ -45,12 +45,12 @@ public class Wording {
    * wording, because builders have no public option for it.
    */
   public final <T> T build(Supplier<T> builder) {
-    Wording outer = BUILDING.get();
-    BUILDING.set(this);
+    Wording outer = CURRENT.get();
+    CURRENT.set(this);
     try {
       return builder.get();
     } finally {
-      BUILDING.set(outer);
+      CURRENT.set(outer);
     }
   }
 
@@ -74,7 +74,8 @@ public class Wording {
 
   /** Replaces the builder's option names in a text with the names that the user configures. */
   public final String reword(String text) {
-    return TERM.matcher(text)
+    return OPTION_NAME
+        .matcher(text)
         .replaceAll(
             term ->
                 Matcher.quoteReplacement(
@@ -83,7 +84,7 @@ public class Wording {
 
   /** Like {@link #reword}, but returns "" if the text names an option that the user cannot set. */
   public final String rewordIfApplicable(String text) {
-    return TERM.matcher(text).results().anyMatch(term -> name(term.group()) == null)
+    return OPTION_NAME.matcher(text).results().anyMatch(term -> name(term.group()) == null)
         ? ""
         : reword(text);
   }

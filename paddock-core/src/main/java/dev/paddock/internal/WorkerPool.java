@@ -20,19 +20,19 @@ import java.util.concurrent.atomic.AtomicInteger;
  * nested calls wait for.
  */
 final class WorkerPool implements Executor {
-  private static final int RESERVE = 256;
+  private static final int MAX_RESERVE_WORKERS = 256;
 
   private final ConcurrentLinkedDeque<Runnable> queue = new ConcurrentLinkedDeque<>();
   private final AtomicBoolean starting = new AtomicBoolean();
   private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
   private final AtomicInteger workers = new AtomicInteger();
   private final ExecutorService threads;
-  private final Executor afterDelay;
+  private final Executor delayedExecutor;
   private final int limit;
 
-  WorkerPool(ExecutorService threads, Executor afterDelay, int limit) {
+  WorkerPool(ExecutorService threads, Executor delayedExecutor, int limit) {
     this.threads = threads;
-    this.afterDelay = afterDelay;
+    this.delayedExecutor = delayedExecutor;
     this.limit = limit;
   }
 
@@ -65,10 +65,10 @@ final class WorkerPool implements Executor {
   private void watchForStall() {
     Runnable oldest = queue.peek();
     if (oldest != null && stallCheckScheduled.compareAndSet(false, true)) {
-      afterDelay.execute(
+      delayedExecutor.execute(
           () -> {
             stallCheckScheduled.set(false);
-            if (oldest.equals(queue.peek()) && workers.get() < limit + RESERVE) {
+            if (oldest.equals(queue.peek()) && workers.get() < limit + MAX_RESERVE_WORKERS) {
               start(true);
             }
             ensureWorker();

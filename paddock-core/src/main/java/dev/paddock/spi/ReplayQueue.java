@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Deprecated
 public final class ReplayQueue<T> {
-  private static final int BATCH = 64;
+  private static final int BATCH_SIZE = 64;
   private static final long BATCH_PAUSE_NANOS = 10_000_000L;
   private static final long RETRY_NANOS = 500_000_000L;
 
@@ -326,7 +326,7 @@ public final class ReplayQueue<T> {
   }
 
   private void sendBatch(List<T> targets, int from, long pauseNanos, Runnable done) {
-    int to = Math.min(targets.size(), from + BATCH);
+    int to = Math.min(targets.size(), from + BATCH_SIZE);
     List<CompletableFuture<?>> batch = new ArrayList<>();
     targets.subList(from, to).forEach(target -> batch.add(replay(target)));
     CompletionStage<Void> all = CompletableFuture.allOf(batch.toArray(CompletableFuture[]::new));

@@ -47,7 +47,7 @@ class DeadlinesProgressTest implements Environment {
             "key",
             new Deadlines.Deadline() {
               @Override
-              public void expired() {
+              public void onExpired() {
                 expiredAt[0] = now / MS;
               }
 

@@ -29,8 +29,8 @@ final class Acquisition {
 
   private final ReentrantLock lock = new ReentrantLock();
   private State state = State.GRANTING;
-  private @Nullable KeyTtl ttl;
-  private long ttlSeconds;
+  private @Nullable KeyTtl keyTtl;
+  private long initialTtlSeconds;
   private long token;
   private final String holder;
   private final AtomicReference<Environment.Timer> expiryTimer = new AtomicReference<>(() -> {});
@@ -52,8 +52,8 @@ final class Acquisition {
   boolean beginWrite(KeyTtl granted, long seconds) {
     lock.lock();
     try {
-      ttl = granted;
-      ttlSeconds = seconds;
+      keyTtl = granted;
+      initialTtlSeconds = seconds;
       if (state != State.GRANTING) {
         return false;
       }
@@ -93,25 +93,25 @@ final class Acquisition {
   }
 
   /** Returns the ID of the key's etcd lease, or 0 if etcd has not granted one yet. */
-  long etcdLease() {
-    KeyTtl known = ttl();
-    return known == null ? 0 : known.etcdLease();
+  long etcdLeaseId() {
+    KeyTtl known = keyTtl();
+    return known == null ? 0 : known.etcdLeaseId();
   }
 
-  @Nullable KeyTtl ttl() {
+  @Nullable KeyTtl keyTtl() {
     lock.lock();
     try {
-      return ttl;
+      return keyTtl;
     } finally {
       lock.unlock();
     }
   }
 
   /** Returns the TTL of the first etcd lease, which is part of the key's value. */
-  long ttlSeconds() {
+  long initialTtlSeconds() {
     lock.lock();
     try {
-      return ttlSeconds;
+      return initialTtlSeconds;
     } finally {
       lock.unlock();
     }

@@ -61,7 +61,7 @@ final class Commands {
     private final String name;
     private final Function<Client, ? extends CompletionStage<T>> command;
     private final Consumer<T> onExtraReply;
-    private final int firstMember = members.preferred();
+    private final int firstMember = members.preferredIndex();
     private final AtomicInteger attempts = new AtomicInteger();
     private final Set<Integer> membersWithTlsFailure = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Throwable lastError;
@@ -93,10 +93,10 @@ final class Commands {
         result.completeExceptionally(Failures.closed(operation, name));
         return;
       }
-      attempt(members.size() - 1);
+      sendToNextMember(members.size() - 1);
     }
 
-    private void attempt(int failoversLeft) {
+    private void sendToNextMember(int failoversLeft) {
       int member = firstMember + attempts.getAndIncrement();
       CompletionStage<T> sent;
       try {
@@ -131,7 +131,7 @@ final class Commands {
         members.resetReconnectBackoff();
         result.completeExceptionally(Failures.of(operation, name, error));
       } else if (failoversLeft > 0 && !result.isDone()) {
-        attempt(failoversLeft - 1);
+        sendToNextMember(failoversLeft - 1);
       }
     }
   }

@@ -93,7 +93,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** Tests the connection with a read, which needs a majority of the members. */
-  CompletionStage<?> probe(Duration timeout) {
+  CompletionStage<?> checkConnection(Duration timeout) {
     return new Commands(members, environment, timeout)
         .send("OPEN", "store", client -> client.getKVClient().get(LeaseRecord.key("")));
   }
@@ -137,9 +137,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     long askedNanos = environment.nanoTime();
     Acquisition own = new Acquisition(request.holder());
     acquisitions.putIfAbsent(request.owner(), own);
-    forgetAfter(request.owner(), own, request.leaseMillis());
+    scheduleRemoval(request.owner(), own, request.leaseMillis());
     CompletableFuture<LeaseReply> reply =
-        grant("ACQUIRE", request.name(), request.leaseMillis())
+        grantEtcdLease("ACQUIRE", request.name(), request.leaseMillis())
             .thenApply(
                 answer ->
                     new GrantedLease(
@@ -156,11 +156,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   }
                   long waited = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - askedNanos);
                   if (waited > request.validForMillis()) {
-                    forgetAndRevoke(request.owner(), own, lease.id());
+                    removeAndRevoke(request.owner(), own, lease.id());
                     return CompletableFuture.completedFuture(
                         new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0));
                   }
-                  return put(request, own, lease);
+                  return putKeyIfAbsent(request, own, lease);
                 });
     CompletionStage<LeaseReply> watched = reply;
     watched.whenComplete(
@@ -174,7 +174,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           // If the key may have been written, keep the acquisition for the release that LeaseLock
           // sends next.
           if (notWritten) {
-            forgetAndRevoke(request.owner(), own, own.etcdLease());
+            removeAndRevoke(request.owner(), own, own.etcdLeaseId());
           }
         });
     return reply;
@@ -183,7 +183,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   /** A new etcd lease. It is not {@code wanted} if the acquisition was abandoned meanwhile. */
   private record GrantedLease(long id, long ttlSeconds, boolean wanted) {}
 
-  private CompletableFuture<LeaseReply> put(
+  private CompletableFuture<LeaseReply> putKeyIfAbsent(
       LeaseRequest request, Acquisition own, GrantedLease lease) {
     ByteSequence key = LeaseRecord.key(request.name());
     ByteSequence value =
@@ -219,7 +219,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     .thenApply(extension -> toAcquireReply(token, extension))
                     .toCompletableFuture();
               }
-              forgetAndRevoke(request.owner(), own, lease.id());
+              removeAndRevoke(request.owner(), own, lease.id());
               return CompletableFuture.completedFuture(
                   new LeaseReply(LeaseReply.Status.HELD, 0, 0));
             });
@@ -240,7 +240,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return LeaseRecord.parseOwner(found.getValue()).equals(owner);
   }
 
-  private CompletableFuture<LeaseGrantResponse> grant(String operation, String name, long millis) {
+  private CompletableFuture<LeaseGrantResponse> grantEtcdLease(
+      String operation, String name, long millis) {
     return commands.send(
         operation,
         name,
@@ -249,33 +250,33 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** Schedules the removal of an acquisition from memory, for after its lease has expired. */
-  private void forgetAfter(String owner, Acquisition own, long leaseMillis) {
+  private void scheduleRemoval(String owner, Acquisition own, long leaseMillis) {
     try {
       own.setExpiryTimer(
           environment.schedule(
-              () -> forget(owner, own),
+              () -> removeAcquisition(owner, own),
               TimeUnit.MILLISECONDS.toNanos(leaseMillis + operationTimeoutMillis)));
     } catch (RejectedExecutionException e) {
-      forget(owner, own);
+      removeAcquisition(owner, own);
     }
   }
 
-  private void forget(String owner, @Nullable Acquisition own) {
+  private void removeAcquisition(String owner, @Nullable Acquisition own) {
     if (own != null) {
       own.setExpiryTimer(() -> {});
       acquisitions.remove(owner, own);
     }
   }
 
-  private void forgetAndRevoke(String owner, Acquisition own, long etcdLease) {
-    forget(owner, own);
+  private void removeAndRevoke(String owner, Acquisition own, long etcdLease) {
+    removeAcquisition(owner, own);
     revokeInBackground(etcdLease);
   }
 
   /** Revokes an etcd lease that is no longer needed. If that fails, the lease just expires. */
   private void revokeInBackground(long etcdLease) {
     if (etcdLease != 0 && !closed.get()) {
-      var unused = revoke(Long.toHexString(etcdLease), etcdLease);
+      var unused = revokeEtcdLease(Long.toHexString(etcdLease), etcdLease);
     }
   }
 
@@ -286,12 +287,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       return CompletableFuture.failedFuture(Failures.closed("EXTEND", name));
     }
     Acquisition own = acquisitions.get(owner);
-    KeyTtl ttl = own == null ? null : own.ttl();
+    KeyTtl ttl = own == null ? null : own.keyTtl();
     if (own != null && ttl != null) {
-      forgetAfter(owner, own, ttl.recordExtension(leaseMillis));
+      scheduleRemoval(owner, own, ttl.recordExtension(leaseMillis));
       long etcdLease = ttl.leaseToKeepAlive(leaseMillis);
       return etcdLease == 0
-          ? extendByMove(name, owner, token, leaseMillis, ttl)
+          ? extendWithNewEtcdLease(name, owner, token, leaseMillis, ttl)
           : extend(name, owner, token, leaseMillis, etcdLease);
     }
     return read("EXTEND", name)
@@ -304,7 +305,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  private CompletableFuture<LeaseExtension> extendByMove(
+  private CompletableFuture<LeaseExtension> extendWithNewEtcdLease(
       String name, String owner, long token, long leaseMillis, KeyTtl ttl) {
     return read("EXTEND", name)
         .thenCompose(
@@ -315,14 +316,14 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                       ? ttl.beginMove(leaseMillis)
                       : null;
               if (found == null || move == null) {
-                forget(owner, acquisitions.get(owner));
+                removeAcquisition(owner, acquisitions.get(owner));
                 return CompletableFuture.completedFuture(LeaseExtension.LOST);
               }
               return moveToNewLease("EXTEND", name, found, move.millis())
                   .thenCompose(
                       lease -> {
                         if (lease.isEmpty()) {
-                          return extendByMove(name, owner, token, leaseMillis, ttl);
+                          return extendWithNewEtcdLease(name, owner, token, leaseMillis, ttl);
                         }
                         ttl.completeMove(move, lease.get().getID());
                         return CompletableFuture.completedFuture(
@@ -352,14 +353,14 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                         response -> {
                           KeyValue found = firstOrNull(response);
                           if (found == null || !isSameLease(owner, token, found)) {
-                            forget(owner, acquisitions.get(owner));
+                            removeAcquisition(owner, acquisitions.get(owner));
                             return LeaseExtension.LOST;
                           }
                           if (kept.ttlSeconds() <= 0) {
-                            throw Failures.notCaughtUp(name);
+                            throw Failures.unknownLeaseId(name);
                           }
                           if (kept.term() != response.getHeader().getRaftTerm()) {
-                            throw Failures.newLeader(name);
+                            throw Failures.leaderChanged(name);
                           }
                           return new LeaseExtension(
                               true, validMillis(leaseMillis, kept.ttlSeconds()));
@@ -402,22 +403,22 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     }
     Acquisition.State before = own.abandonIfUnsent();
     if (before == Acquisition.State.GRANTING || before == Acquisition.State.STOPPED) {
-      forget(owner, own);
+      removeAcquisition(owner, own);
       return CompletableFuture.completedFuture(false);
     }
-    ByteSequence value = new LeaseRecord(owner, own.ttlSeconds(), own.holder()).value();
-    return delete(name, value)
+    ByteSequence value = new LeaseRecord(owner, own.initialTtlSeconds(), own.holder()).value();
+    return deleteIfValueMatches(name, value)
         .thenCompose(
             deleted -> {
               if (before == Acquisition.State.HELD) {
-                forgetAndRevoke(owner, own, own.etcdLease());
+                removeAndRevoke(owner, own, own.etcdLeaseId());
                 return CompletableFuture.completedFuture(deleted);
               }
               // The put may still be in transit. Revoking its etcd lease makes it fail.
-              return revoke(name, own.etcdLease())
+              return revokeEtcdLease(name, own.etcdLeaseId())
                   .thenApply(
                       revoked -> {
-                        forget(owner, own);
+                        removeAcquisition(owner, own);
                         return deleted;
                       });
             });
@@ -432,7 +433,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
               if (found == null || !owns(owner, found)) {
                 return CompletableFuture.completedFuture(false);
               }
-              return delete(name, found.getValue())
+              return deleteIfValueMatches(name, found.getValue())
                   .thenApply(
                       deleted -> {
                         revokeInBackground(found.getLease());
@@ -442,7 +443,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** Deletes the key if it still has the given value, which includes the owner. */
-  private CompletableFuture<Boolean> delete(String name, ByteSequence value) {
+  private CompletableFuture<Boolean> deleteIfValueMatches(String name, ByteSequence value) {
     ByteSequence key = LeaseRecord.key(name);
     AtomicInteger copies = new AtomicInteger();
     return commands
@@ -469,11 +470,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       return CompletableFuture.failedFuture(Failures.closed("RELEASE", name));
     }
     Acquisition own = acquisitions.get(owner);
-    KeyTtl ttl = own == null ? null : own.ttl();
+    KeyTtl ttl = own == null ? null : own.keyTtl();
     if (ttl != null) {
       ttl.forbidMoves();
     }
-    forget(owner, own);
+    removeAcquisition(owner, own);
     return read("RELEASE", name)
         .thenCompose(
             response -> {
@@ -494,7 +495,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       String operation, String name, KeyValue found, long millis) {
     ByteSequence key = LeaseRecord.key(name);
     Cmp unchanged = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(found.getModRevision()));
-    return grant(operation, name, millis)
+    return grantEtcdLease(operation, name, millis)
         .thenCompose(
             lease -> {
               PutOption onLease = PutOption.builder().withLeaseId(lease.getID()).build();
@@ -524,7 +525,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  private CompletableFuture<Boolean> revoke(String name, long etcdLease) {
+  private CompletableFuture<Boolean> revokeEtcdLease(String name, long etcdLease) {
     return commands.send(
         "RELEASE",
         name,
@@ -556,7 +557,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         own == null ? 0 : own.token() + 1,
         signal -> {
           if (signal == Signal.LOST) {
-            forget(owner, acquisitions.get(owner));
+            removeAcquisition(owner, acquisitions.get(owner));
           }
           onSignal.accept(signal);
         });

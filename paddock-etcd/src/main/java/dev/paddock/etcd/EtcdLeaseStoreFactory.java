@@ -58,7 +58,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
             clients, applicationClient == null, String.valueOf(this), environment, options);
     try {
       store
-          .probe(options.connectTimeout())
+          .checkConnection(options.connectTimeout())
           .toCompletableFuture()
           .get(options.connectTimeout().plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
       // Wait at most one command timeout. A slower version check continues in the background.

@@ -29,7 +29,7 @@ final class Failures {
 
   private Failures() {}
 
-  private static String code(Throwable error) {
+  private static String statusCodeName(Throwable error) {
     // jetcd does not wrap every gRPC error.
     return error instanceof EtcdException known
         ? known.getErrorCode().name()
@@ -38,7 +38,7 @@ final class Failures {
 
   /** Returns whether the server replied that the etcd lease does not exist. */
   static boolean isNotFound(Throwable error) {
-    return code(Completions.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
+    return statusCodeName(Completions.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
   }
 
   static String message(Throwable error) {
@@ -63,7 +63,8 @@ final class Failures {
   static boolean isUnavailable(Throwable error) {
     // jetcd reports any failed login as UNAUTHENTICATED, with the real reason as its cause.
     for (Throwable each = error; each != null; each = each.getCause()) {
-      if (code(each).equals("UNAVAILABLE") || code(each).equals("DEADLINE_EXCEEDED")) {
+      if (statusCodeName(each).equals("UNAVAILABLE")
+          || statusCodeName(each).equals("DEADLINE_EXCEEDED")) {
         return true;
       }
     }
@@ -94,7 +95,7 @@ final class Failures {
     return new StoreException(
         operation + " of the lease " + name + ": etcd answered " + message(cause),
         cause,
-        !REJECTION_CODES.contains(code(cause)));
+        !REJECTION_CODES.contains(statusCodeName(cause)));
   }
 
   static StoreException closed(String operation, String name) {
@@ -106,7 +107,7 @@ final class Failures {
     return new StoreException("ACQUIRE of the lease " + name + " was abandoned", null, false);
   }
 
-  static StoreException newLeader(String name) {
+  static StoreException leaderChanged(String name) {
     return new StoreException(
         "EXTEND of the lease "
             + name
@@ -115,7 +116,7 @@ final class Failures {
         true);
   }
 
-  static StoreException notCaughtUp(String name) {
+  static StoreException unknownLeaseId(String name) {
     return new StoreException(
         "EXTEND of the lease "
             + name

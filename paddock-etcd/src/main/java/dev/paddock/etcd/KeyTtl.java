@@ -26,16 +26,16 @@ final class KeyTtl {
 
   private final Environment environment;
   private final ReentrantLock lock = new ReentrantLock();
-  private long etcdLease;
+  private long etcdLeaseId;
   private long requestedSeconds;
   private long minExpiryNanos;
   private long lastStartedMove;
   private long lastCompletedMove;
   private boolean movesForbidden;
 
-  KeyTtl(Environment environment, long etcdLease, long leaseMillis) {
+  KeyTtl(Environment environment, long etcdLeaseId, long leaseMillis) {
     this.environment = environment;
-    this.etcdLease = etcdLease;
+    this.etcdLeaseId = etcdLeaseId;
     this.requestedSeconds = ceilSeconds(leaseMillis);
     this.minExpiryNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
   }
@@ -45,10 +45,10 @@ final class KeyTtl {
   }
 
   /** Returns the etcd lease that the key was last known to be on. */
-  long etcdLease() {
+  long etcdLeaseId() {
     lock.lock();
     try {
-      return etcdLease;
+      return etcdLeaseId;
     } finally {
       lock.unlock();
     }
@@ -72,7 +72,7 @@ final class KeyTtl {
     lock.lock();
     try {
       return lastCompletedMove == lastStartedMove && ceilSeconds(leaseMillis) == requestedSeconds
-          ? etcdLease
+          ? etcdLeaseId
           : 0;
     } finally {
       lock.unlock();
@@ -97,7 +97,7 @@ final class KeyTtl {
     try {
       if (move.number() == lastStartedMove) {
         lastCompletedMove = lastStartedMove;
-        etcdLease = newLease;
+        etcdLeaseId = newLease;
         requestedSeconds = ceilSeconds(move.millis());
       }
     } finally {

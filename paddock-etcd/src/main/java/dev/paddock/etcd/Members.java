@@ -26,7 +26,7 @@ final class Members {
 
   private final List<Client> clients;
   private final Environment environment;
-  private final AtomicInteger preferred = new AtomicInteger();
+  private final AtomicInteger preferredIndex = new AtomicInteger();
   private final AtomicLong nextResetNanos;
   private volatile boolean canResetBackoff = true;
 
@@ -40,8 +40,8 @@ final class Members {
     return clients.size();
   }
 
-  int preferred() {
-    return preferred.get();
+  int preferredIndex() {
+    return preferredIndex.get();
   }
 
   Client client(int index) {
@@ -50,7 +50,7 @@ final class Members {
 
   /** Switches to member {@code to} if it answered in place of the preferred {@code from}. */
   void recordFailover(int from, int to) {
-    if (from != to % size() && preferred.compareAndSet(from, to % size())) {
+    if (from != to % size() && preferredIndex.compareAndSet(from, to % size())) {
       LOGGER.log(
           System.Logger.Level.INFO,
           "etcd endpoint {0} of {1} is slow or unavailable; switching to endpoint {2}",
@@ -87,11 +87,11 @@ final class Members {
     Client client = client(index);
     // jetcd creates the channel on first use.
     client.getKVClient();
-    Object connections = requireNonNull(field(client, "connectionManager"));
-    return (ManagedChannel) requireNonNull(field(connections, "managedChannel"));
+    Object connections = requireNonNull(readPrivateField(client, "connectionManager"));
+    return (ManagedChannel) requireNonNull(readPrivateField(connections, "managedChannel"));
   }
 
-  private static @Nullable Object field(Object target, String name)
+  private static @Nullable Object readPrivateField(Object target, String name)
       throws ReflectiveOperationException {
     Field field = target.getClass().getDeclaredField(name);
     field.setAccessible(true);

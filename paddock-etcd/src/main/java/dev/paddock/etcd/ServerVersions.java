@@ -50,7 +50,7 @@ final class ServerVersions {
    * member, so that an unreachable member does not delay connecting.
    */
   CompletableFuture<Boolean> check() {
-    int preferred = members.preferred();
+    int preferred = members.preferredIndex();
     for (int i = 1; i < members.size(); i++) {
       var unused = check(preferred + i);
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * has no token, and hashing all those passwords can stall a member that has just restarted.
  */
 final class SharedLogin implements ClientInterceptor {
-  private final AtomicReference<CompletableFuture<Object>> current =
+  private final AtomicReference<CompletableFuture<Object>> latestLogin =
       new AtomicReference<>(CompletableFuture.completedFuture(""));
   private final Duration timeout;
 
@@ -76,10 +76,10 @@ final class SharedLogin implements ClientInterceptor {
   }
 
   private <Q, R> CompletionStage<Object> login(Supplier<ClientCall<Q, R>> newCall, Q request) {
-    CompletableFuture<Object> before = requireNonNull(current.get());
+    CompletableFuture<Object> before = requireNonNull(latestLogin.get());
     CompletableFuture<Object> result = new CompletableFuture<>();
-    if (!before.isDone() || !current.compareAndSet(before, result)) {
-      return requireNonNull(current.get());
+    if (!before.isDone() || !latestLogin.compareAndSet(before, result)) {
+      return requireNonNull(latestLogin.get());
     }
     ClientCall<Q, R> call = newCall.get();
     call.start(

@@ -112,7 +112,7 @@ final class Watches {
   private Runnable watch(String name, long revision, KeyWatch.Listener listener) {
     KeyWatch watch =
         new KeyWatch(
-            () -> members.client(members.preferred()).getWatchClient(),
+            () -> members.client(members.preferredIndex()).getWatchClient(),
             environment,
             LeaseRecord.key(name),
             listener);

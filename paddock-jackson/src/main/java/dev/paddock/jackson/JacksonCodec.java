@@ -73,7 +73,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public final class JacksonCodec<V> implements Codec<V> {
   private static final int MAX_SCHEMA_VERSION = 999_999_999;
-  private static final int MAX_PATH = 10;
+  private static final int MAX_PATH_SEGMENTS = 10;
   private static final int MAX_CAUSES = 10;
 
   private final JavaType type;
@@ -157,7 +157,7 @@ public final class JacksonCodec<V> implements Codec<V> {
             .readerFor(type)
             .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .without(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION);
-    refuseUnreadable(reader, type);
+    requireDeserializable(reader, type);
     return new JacksonCodec<>(type, mapper.writerFor(type), reader, 0);
   }
 
@@ -176,7 +176,7 @@ public final class JacksonCodec<V> implements Codec<V> {
   }
 
   /** Rejects a type that Jackson can write but not read, because every read would silently miss. */
-  private static void refuseUnreadable(ObjectReader reader, JavaType type) {
+  private static void requireDeserializable(ObjectReader reader, JavaType type) {
     try {
       reader.readValue("null");
       if (type.isAbstract() && !type.isPrimitive() && !type.isContainerType()) {
@@ -308,7 +308,7 @@ public final class JacksonCodec<V> implements Codec<V> {
   private static void appendPath(StringBuilder message, JacksonException e) {
     int shown = 0;
     for (JacksonException.Reference step : e.getPath()) {
-      if (shown == MAX_PATH) {
+      if (shown == MAX_PATH_SEGMENTS) {
         message.append("...");
         return;
       }
@@ -320,7 +320,7 @@ public final class JacksonCodec<V> implements Codec<V> {
       if (name == null) {
         message.append('[').append(step.getIndex()).append(']');
       } else {
-        message.append('.').append(declares(owner, name) ? name : "?");
+        message.append('.').append(declaresField(owner, name) ? name : "?");
       }
       shown++;
     }
@@ -330,7 +330,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     return from instanceof Class<?> c ? c : from.getClass();
   }
 
-  private static boolean declares(Class<?> owner, String name) {
+  private static boolean declaresField(Class<?> owner, String name) {
     for (Class<?> c = owner; c != null && c != Object.class; c = c.getSuperclass()) {
       for (Field field : c.getDeclaredFields()) {
         if (field.getName().equals(name)) {

@@ -66,7 +66,7 @@ final class CustomHandlerExecutor {
         call.done.whenComplete(
             (result, error) -> {
               limit.cancel();
-              forget(call);
+              removeFromQueue(call);
             });
     startNext();
     return call.done;
@@ -84,7 +84,7 @@ final class CustomHandlerExecutor {
     }
   }
 
-  private void forget(Call call) {
+  private void removeFromQueue(Call call) {
     lock.lock();
     try {
       waiting.remove(call.arguments, call);
@@ -94,7 +94,7 @@ final class CustomHandlerExecutor {
   }
 
   private void startNext() {
-    for (Call next = take(); next != null; next = take()) {
+    for (Call next = takeNextRunnable(); next != null; next = takeNextRunnable()) {
       Call call = next;
       try {
         env.executor().execute(() -> run(call));
@@ -105,7 +105,7 @@ final class CustomHandlerExecutor {
     }
   }
 
-  private @Nullable Call take() {
+  private @Nullable Call takeNextRunnable() {
     lock.lock();
     try {
       if (running.size() < MAX_RUNNING) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * ends when Redis responds again.
  */
 final class DeliveryOutage {
-  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long SLOW_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Environment env;
   private final AtomicLong successes = new AtomicLong();
@@ -45,7 +45,8 @@ final class DeliveryOutage {
         confirmed -> {
           if (confirmed > 0) {
             end();
-          } else if (successes.get() == before && env.nanoTime() - beganNanos >= SLOW_NANOS) {
+          } else if (successes.get() == before
+              && env.nanoTime() - beganNanos >= SLOW_FAILURE_NANOS) {
             ping = pingItsServer;
           }
           return confirmed;

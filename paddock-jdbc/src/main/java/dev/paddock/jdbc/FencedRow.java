@@ -54,8 +54,8 @@ public final class FencedRow {
   private static final Pattern IDENTIFIER =
       Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(?:\\.[A-Za-z_][A-Za-z0-9_$]*)*");
 
-  private static final String INTEGRITY_VIOLATION = "23";
-  private static final String NULL_VIOLATION = "23502";
+  private static final String INTEGRITY_VIOLATION_SQL_STATE = "23";
+  private static final String NULL_VIOLATION_SQL_STATE = "23502";
   private static final int MAX_ATTEMPTS = 5;
 
   private final String table;
@@ -192,7 +192,7 @@ public final class FencedRow {
     try {
       return fenceOnly.write(connection, lease, key, List.of());
     } catch (SQLException e) {
-      if (!NULL_VIOLATION.equals(e.getSQLState()) && !MySqlDialect.lacksDefault(e)) {
+      if (!NULL_VIOLATION_SQL_STATE.equals(e.getSQLState()) && !MySqlDialect.lacksDefault(e)) {
         throw e;
       }
       throw new SQLException(
@@ -407,7 +407,7 @@ public final class FencedRow {
       executeInsert(insert, mysql, token, uniqueId, key, columns);
     } catch (SQLException e) {
       String state = e.getSQLState();
-      if (state == null || !state.startsWith(INTEGRITY_VIOLATION)) {
+      if (state == null || !state.startsWith(INTEGRITY_VIOLATION_SQL_STATE)) {
         throw e;
       }
       if (before != null) {

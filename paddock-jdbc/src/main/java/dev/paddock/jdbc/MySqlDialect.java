@@ -24,7 +24,7 @@ final class MySqlDialect {
    * The error codes for a missing INSERT privilege, a column without a default, a view that is not
    * insertable, a trigger's error and a violated CHECK constraint.
    */
-  private static final Set<Integer> CANNOT_INSERT =
+  private static final Set<Integer> CANNOT_INSERT_ERROR_CODES =
       Set.of(1142, 1143, 1364, 1423, 1471, 1644, 3819);
 
   private MySqlDialect() {}
@@ -36,7 +36,7 @@ final class MySqlDialect {
 
   /** Returns whether an insert failed, but the transaction can still try a plain update. */
   static boolean cannotInsert(SQLException error) {
-    return CANNOT_INSERT.contains(error.getErrorCode())
+    return CANNOT_INSERT_ERROR_CODES.contains(error.getErrorCode())
         || String.valueOf(error.getSQLState()).startsWith("23");
   }
 

@@ -68,7 +68,7 @@ final class OutboxDelivery {
    * Prepares a row for delivery by the transaction that inserted it, so that the delivery can keep
    * the values that this transaction has put.
    */
-  OutboxRow forWriter(OutboxRow row) {
+  OutboxRow forOwnTransaction(OutboxRow row) {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {
       OutboxMessage message = OutboxMessage.decode(row);
@@ -220,7 +220,7 @@ final class OutboxDelivery {
   }
 
   /** Returns whether only Paddock's own code awaits deliveries, so no thread switch is needed. */
-  boolean isRouted() {
+  boolean hasDeliveryRoute() {
     return handler instanceof DeliveryRoute;
   }
 

@@ -56,7 +56,7 @@ enum OutboxDialect {
   }
 
   /** Returns whether statements at this level see only committed rows and never abort a writer. */
-  boolean suitsRelay(int isolation) {
+  boolean isSafeIsolationForRelay(int isolation) {
     return isolation == Connection.TRANSACTION_READ_COMMITTED
         || (this == MYSQL && isolation != Connection.TRANSACTION_READ_UNCOMMITTED);
   }

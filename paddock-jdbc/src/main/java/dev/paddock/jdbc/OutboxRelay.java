@@ -43,13 +43,13 @@ final class OutboxRelay {
   final OutboxDelivery delivery;
 
   private final OutboxStore store;
-  private final NextDueRowFinder heads;
+  private final NextDueRowFinder dueRowFinder;
   private final Environment env;
   private final OutboxLog log;
   private final long retentionMillis;
   private final long pollNanos;
   private final long takeoverDelayMillis;
-  private final LongAdder repeated = new LongAdder();
+  private final LongAdder repeatedRows = new LongAdder();
 
   private volatile long clockOffsetMillis;
   private volatile OutboxStore.Backlog backlog = new OutboxStore.Backlog(0, 0, 0);
@@ -67,7 +67,7 @@ final class OutboxRelay {
       Duration pollInterval) {
     this.store = store;
     this.env = invalidator.environment();
-    this.heads = new NextDueRowFinder(store, env);
+    this.dueRowFinder = new NextDueRowFinder(store, env);
     this.log = new OutboxLog(name, env);
     this.delivery = new OutboxDelivery(invalidator, handler, log);
     this.retentionMillis = retention.toMillis();
@@ -76,8 +76,8 @@ final class OutboxRelay {
   }
 
   void start() throws SQLException {
-    long roundTripNanos = readClock();
-    heads.read(nowMillis(), roundTripNanos);
+    long roundTripNanos = syncDatabaseClock();
+    dueRowFinder.read(nowMillis(), roundTripNanos);
     countBacklog();
     schedule(0);
   }
@@ -112,7 +112,7 @@ final class OutboxRelay {
         known.rows(),
         Duration.ofMillis(age),
         delivery.delivered.sum(),
-        repeated.sum(),
+        repeatedRows.sum(),
         delivery.failures.sum(),
         databaseAvailable);
   }
@@ -156,9 +156,9 @@ final class OutboxRelay {
    */
   private CompletableFuture<Boolean> poll() throws SQLException {
     delivery.outage.probe();
-    long roundTripNanos = readClock();
+    long roundTripNanos = syncDatabaseClock();
     markDelivered();
-    List<OutboxRow> first = heads.read(nowMillis(), roundTripNanos);
+    List<OutboxRow> first = dueRowFinder.read(nowMillis(), roundTripNanos);
     if (env.nanoTime() - lastCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
       countBacklog();
     }
@@ -207,7 +207,7 @@ final class OutboxRelay {
       return completedFuture(full);
     }
     if (state > OutboxRow.CLAIMED) {
-      repeated.add(rows.size());
+      repeatedRows.add(rows.size());
     }
     return thenOnExecutor(
         delivery.deliver(rows, DeliveryRoute.RELAY),
@@ -231,7 +231,7 @@ final class OutboxRelay {
       byState.computeIfAbsent(receipt.state(), state -> new ArrayList<>()).add(receipt.id());
     }
     for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {
-      heads.trackState(group.getKey(), nowMillis());
+      dueRowFinder.trackState(group.getKey(), nowMillis());
       List<byte[]> ids = group.getValue();
       for (int from = 0; from < ids.size(); from += OutboxStore.BATCH_SIZE) {
         List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH_SIZE));
@@ -251,14 +251,14 @@ final class OutboxRelay {
   }
 
   /** Synchronizes with the database's clock, and returns the query's duration in nanoseconds. */
-  private long readClock() throws SQLException {
+  private long syncDatabaseClock() throws SQLException {
     long began = env.nanoTime();
     clockOffsetMillis = store.nowMillis() - TimeUnit.NANOSECONDS.toMillis(env.nanoTime());
     return env.nanoTime() - began;
   }
 
   private void countBacklog() throws SQLException {
-    backlog = store.backlog(heads.backlogStart());
+    backlog = store.backlog(dueRowFinder.backlogStart());
     lastCountNanos = env.nanoTime();
   }
 

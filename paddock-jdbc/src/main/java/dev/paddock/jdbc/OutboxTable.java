@@ -173,7 +173,7 @@ final class OutboxTable implements OutboxStore {
         dialect == OutboxDialect.MYSQL
             ? query(
                 "SELECT id FROM " + table + " WHERE" + idIn(ids),
-                padded(ids),
+                paddedIds(ids),
                 row -> row.getBytes(1))
             : ids;
     if (!existing.isEmpty()) {
@@ -192,7 +192,7 @@ final class OutboxTable implements OutboxStore {
 
   private int executeForIds(String start, List<byte[]> ids, Object... values) throws SQLException {
     List<Object> parameters = new ArrayList<>(List.of(values));
-    parameters.addAll(padded(ids));
+    parameters.addAll(paddedIds(ids));
     return execute(start + idIn(ids), parameters, Statement::getUpdateCount);
   }
 
@@ -200,7 +200,7 @@ final class OutboxTable implements OutboxStore {
     return " id IN (?" + ", ?".repeat(paddedSize(ids) - 1) + ")";
   }
 
-  private static List<Object> padded(List<byte[]> ids) {
+  private static List<Object> paddedIds(List<byte[]> ids) {
     List<Object> parameters = new ArrayList<>(ids);
     parameters.addAll(Collections.nCopies(paddedSize(ids) - ids.size(), ids.get(0)));
     return parameters;

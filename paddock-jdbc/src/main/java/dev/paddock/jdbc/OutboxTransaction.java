@@ -44,8 +44,8 @@ public final class OutboxTransaction {
   private final OutboxRelay relay;
   private final Invalidator invalidator;
   private final List<OutboxRow> rows = new ArrayList<>(1);
-  private final List<OutboxRow> unwritten = new ArrayList<>();
-  private boolean deferring;
+  private final List<OutboxRow> bufferedRows = new ArrayList<>();
+  private boolean defersInserts;
   private boolean overflowed;
 
   OutboxTransaction(
@@ -65,7 +65,7 @@ public final class OutboxTransaction {
    * transaction ends.
    */
   public OutboxTransaction deferInserts() {
-    deferring = true;
+    defersInserts = true;
     return this;
   }
 
@@ -76,10 +76,10 @@ public final class OutboxTransaction {
    * @throws SQLException if the insert fails; roll the transaction back
    */
   public void flush() throws SQLException {
-    if (!unwritten.isEmpty()) {
+    if (!bufferedRows.isEmpty()) {
       // Reset the due times, so that the relay does not take the rows before this writer can.
-      write(relay.withNewDueTimes(unwritten));
-      unwritten.clear();
+      write(relay.withNewDueTimes(bufferedRows));
+      bufferedRows.clear();
     }
   }
 
@@ -167,7 +167,7 @@ public final class OutboxTransaction {
       return completedFuture(false);
     }
     Executor next =
-        relay.delivery.isRouted() ? Runnable::run : invalidator.environment().executor();
+        relay.delivery.hasDeliveryRoute() ? Runnable::run : invalidator.environment().executor();
     return delivered
         .thenApplyAsync(confirmed -> confirmed, next)
         .exceptionally(paddockClosed -> false);
@@ -178,10 +178,10 @@ public final class OutboxTransaction {
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> committed = new ArrayList<>(rows);
     // A caller that forgot to flush loses only the protection against crashes.
-    committed.addAll(unwritten);
+    committed.addAll(bufferedRows);
     boolean complete = !overflowed;
     reset();
-    committed.replaceAll(relay.delivery::forWriter);
+    committed.replaceAll(relay.delivery::forOwnTransaction);
     return deliver(committed, Thread.currentThread().getId())
         .thenApply(confirmed -> complete && confirmed == committed.size());
   }
@@ -204,7 +204,7 @@ public final class OutboxTransaction {
 
   private void reset() {
     rows.clear();
-    unwritten.clear();
+    bufferedRows.clear();
     overflowed = false;
   }
 
@@ -217,12 +217,12 @@ public final class OutboxTransaction {
       throw new IllegalStateException(
           "The outbox needs a transaction: call connection.setAutoCommit(false) before changing the data");
     }
-    if (!deferring) {
+    if (!defersInserts) {
       write(added);
       return;
     }
-    unwritten.addAll(added);
-    if (unwritten.size() >= MAX_ROWS_IN_MEMORY) {
+    bufferedRows.addAll(added);
+    if (bufferedRows.size() >= MAX_ROWS_IN_MEMORY) {
       flush();
     }
   }

@@ -48,7 +48,7 @@ final class RelayStatement implements AutoCloseable {
     if (!autoCommit) {
       connection.setAutoCommit(true);
     }
-    if (dialect.suitsRelay(isolation)) {
+    if (dialect.isSafeIsolationForRelay(isolation)) {
       return send(sql, parameters);
     }
     return switch (dialect) {
@@ -104,7 +104,7 @@ final class RelayStatement implements AutoCloseable {
     if (needsRollback) {
       command("ROLLBACK");
     }
-    if (dialect == OutboxDialect.H2 && !dialect.suitsRelay(isolation)) {
+    if (dialect == OutboxDialect.H2 && !dialect.isSafeIsolationForRelay(isolation)) {
       connection.setTransactionIsolation(isolation);
     }
     if (!autoCommit) {

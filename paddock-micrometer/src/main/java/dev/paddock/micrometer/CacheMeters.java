@@ -33,23 +33,23 @@ final class CacheMeters {
 
   private final Meters meters;
   private volatile @Nullable OwnCacheMeters ownCacheMeters;
-  private final SpringCounters spring;
+  private final SpringCounters springCounters;
 
   private final Counter hits;
   private final Counter misses;
-  private final Counter unreadable;
+  private final Counter unreadableEntries;
 
   private final Counter granted;
-  private final Counter grantedAgain;
-  private final Counter grantedDegraded;
+  private final Counter leasesRegranted;
+  private final Counter degradedGrants;
   private final Counter contended;
-  private final Counter renewed;
-  private final Counter leaseRanOut;
-  private final Counter leaseTaken;
+  private final Counter leaseRenewals;
+  private final Counter leasesExpired;
+  private final Counter leasesTakenOver;
   private final Counter leaseInvalidated;
-  private final Timer leaseHeld;
-  private final Timer leaseMargin;
-  private final DistributionSummary leaseUse;
+  private final Timer leaseHoldTime;
+  private final Timer leaseTimeLeftAtEnd;
+  private final DistributionSummary leaseFractionUsed;
   private final Counter leaseTooShort;
 
   private final Counter loadsLeased;
@@ -59,52 +59,53 @@ final class CacheMeters {
   private final Counter loadsAvoided;
   private final Counter refreshes;
   private final Counter loadsRefused;
-  private final Counter duplicatesLate;
-  private final Counter duplicatesSuperseded;
+  private final Counter duplicateLoadsStoredLate;
+  private final Counter duplicateLoadsSuperseded;
   private final Counter refreshTooEarly;
 
   private final Map<FillOutcome, Counter> fills;
-  private final Counter fillsUnknown;
-  private final Counter notStored;
+  private final Counter fillsWithUnknownOutcome;
+  private final Counter valuesNotStored;
 
   private final Map<WaitEnd, Timer> waits;
-  private final Counter degradedFailed;
-  private final Counter degradedLoad;
+  private final Counter degradedToFailure;
+  private final Counter degradedToLoad;
   private final Map<ExtraLoad.Cause, Counter> extraLoads;
-  private final Counter overloads;
+  private final Counter sourceOverloads;
 
   private final Counter queued;
   private final Counter replayed;
-  private final Counter overflowed;
+  private final Counter invalidationQueueOverflows;
   private final Map<String, Counter> failures;
   private final Map<String, Counter> unknownOutcomes;
 
-  CacheMeters(Meters all, String cache, SpringCounters spring, boolean adopted) {
-    this.spring = spring;
-    Meters meters = all.with("cache", cache);
+  CacheMeters(Meters all, String cache, SpringCounters springCounters, boolean adopted) {
+    this.springCounters = springCounters;
+    Meters meters = all.withTag("cache", cache);
 
     this.meters = meters;
-    hits = read(meters, "hit");
-    misses = read(meters, "miss");
-    unreadable = meters.counter("paddock.unreadable", "Stored entries that could not be used");
+    hits = registerReadCounter(meters, "hit");
+    misses = registerReadCounter(meters, "miss");
+    unreadableEntries =
+        meters.counter("paddock.unreadable", "Stored entries that could not be used");
 
     String lease = "paddock.fill.lease";
     String aboutLease = "Requests for fill leases, by outcome";
     granted = meters.counter(lease, aboutLease, "outcome", "granted");
-    grantedAgain = meters.counter(lease, aboutLease, "outcome", "granted_again");
-    grantedDegraded = meters.counter(lease, aboutLease, "outcome", "degraded");
+    leasesRegranted = meters.counter(lease, aboutLease, "outcome", "granted_again");
+    degradedGrants = meters.counter(lease, aboutLease, "outcome", "degraded");
     contended = meters.counter(lease, aboutLease, "outcome", "contended");
-    renewed = meters.counter("paddock.fill.lease.renewed", "Extensions of fill leases");
+    leaseRenewals = meters.counter("paddock.fill.lease.renewed", "Extensions of fill leases");
     String lost = "paddock.fill.lease.lost";
     String aboutLost = "Fill leases lost while their load ran";
-    leaseRanOut = meters.counter(lost, aboutLost, "reason", "ran_out");
-    leaseTaken = meters.counter(lost, aboutLost, "reason", "taken");
+    leasesExpired = meters.counter(lost, aboutLost, "reason", "ran_out");
+    leasesTakenOver = meters.counter(lost, aboutLost, "reason", "taken");
     leaseInvalidated = meters.counter(lost, aboutLost, "reason", "invalidated");
-    leaseHeld = meters.timer("paddock.fill.lease.held", "How long fill leases were held");
-    leaseMargin =
+    leaseHoldTime = meters.timer("paddock.fill.lease.held", "How long fill leases were held");
+    leaseTimeLeftAtEnd =
         meters.timer(
             "paddock.fill.lease.margin", "Validity remaining when fill leases ended; 0 if expired");
-    leaseUse =
+    leaseFractionUsed =
         meters.summary(
             "paddock.fill.lease.use",
             "Hold time of fill leases as a fraction of their duration; above 1 if renewed",
@@ -128,8 +129,8 @@ final class CacheMeters {
     loadsRefused = meters.counter("paddock.load.refused", "Loads rejected by a concurrency limit");
     String duplicate = "paddock.load.duplicate";
     String aboutDuplicate = "Loads known to have overlapped another load of the same key";
-    duplicatesLate = meters.counter(duplicate, aboutDuplicate, "reason", "late");
-    duplicatesSuperseded = meters.counter(duplicate, aboutDuplicate, "reason", "superseded");
+    duplicateLoadsStoredLate = meters.counter(duplicate, aboutDuplicate, "reason", "late");
+    duplicateLoadsSuperseded = meters.counter(duplicate, aboutDuplicate, "reason", "superseded");
     refreshTooEarly =
         meters.counter(
             "paddock.refresh.too.early", "Warnings that early refreshes start far too early");
@@ -137,21 +138,21 @@ final class CacheMeters {
     String fill = "paddock.fill";
     String aboutFill = "Attempts to store a loaded value, by outcome";
     fills =
-        Meters.perValue(
+        Meters.meterPerEnumConstant(
             FillOutcome.class, outcome -> meters.counter(fill, aboutFill, "outcome", outcome));
-    fillsUnknown = meters.counter(fill, aboutFill, "outcome", "unknown");
-    notStored = meters.counter("paddock.not.stored", "Loaded values that may not be stored");
+    fillsWithUnknownOutcome = meters.counter(fill, aboutFill, "outcome", "unknown");
+    valuesNotStored = meters.counter("paddock.not.stored", "Loaded values that may not be stored");
 
     waits =
-        Meters.perValue(
+        Meters.meterPerEnumConstant(
             WaitEnd.class,
             end ->
                 meters.timer(
                     "paddock.wait", "Time spent waiting for another caller's load", "end", end));
-    degradedFailed = degraded(meters, Degraded.How.FAILED);
-    degradedLoad = degraded(meters, Degraded.How.LOAD);
+    degradedToFailure = degraded(meters, Degraded.How.FAILED);
+    degradedToLoad = degraded(meters, Degraded.How.LOAD);
     extraLoads =
-        Meters.perValue(
+        Meters.meterPerEnumConstant(
             ExtraLoad.Cause.class,
             cause ->
                 meters.counter(
@@ -159,7 +160,7 @@ final class CacheMeters {
                     "Loads that ran in addition to another load of the key, by cause",
                     "cause",
                     cause));
-    overloads =
+    sourceOverloads =
         meters.counter(
             "paddock.source.overloads",
             "Times that a key's source was considered overloaded, and given one load at a time");
@@ -168,15 +169,15 @@ final class CacheMeters {
     String aboutReplay = "Failed invalidations, by what became of them";
     queued = meters.counter(replay, aboutReplay, "outcome", "queued");
     replayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
-    overflowed = meters.counter(replay, aboutReplay, "outcome", "overflow");
-    failures = failures(meters, "failed", OPERATIONS);
-    unknownOutcomes = failures(meters, "unknown", OPERATIONS);
+    invalidationQueueOverflows = meters.counter(replay, aboutReplay, "outcome", "overflow");
+    failures = registerFailureCounters(meters, "failed", OPERATIONS);
+    unknownOutcomes = registerFailureCounters(meters, "unknown", OPERATIONS);
     if (!adopted) {
       var unused = ownCacheMeters();
     }
   }
 
-  static Counter read(Meters meters, String result) {
+  static Counter registerReadCounter(Meters meters, String result) {
     return meters.counter("paddock.read", "Cache reads, by result", "result", result);
   }
 
@@ -185,10 +186,11 @@ final class CacheMeters {
         "paddock.degraded", "Calls that got a degraded result, by kind", "how", how);
   }
 
-  static Map<String, Counter> failures(Meters meters, String outcome, String[] operations) {
+  static Map<String, Counter> registerFailureCounters(
+      Meters meters, String outcome, String[] operations) {
     String about = "Commands that failed, or had no answer in time (unknown)";
-    Meters ended = meters.with("outcome", outcome);
-    return Meters.perName(
+    Meters ended = meters.withTag("outcome", outcome);
+    return Meters.meterPerName(
         operations, op -> ended.counter("paddock.store.failed", about, "operation", op));
   }
 
@@ -199,7 +201,7 @@ final class CacheMeters {
   private OwnCacheMeters ownCacheMeters() {
     OwnCacheMeters known = ownCacheMeters;
     if (known == null) {
-      known = new OwnCacheMeters(meters, spring);
+      known = new OwnCacheMeters(meters, springCounters);
       ownCacheMeters = known;
     }
     return known;
@@ -209,14 +211,14 @@ final class CacheMeters {
   void count(CacheEvent event) {
     if (event instanceof CacheEvent.Hit hit && !hit.negative()) {
       hits.increment();
-      spring.hit();
+      springCounters.hit();
     } else if (event instanceof CacheEvent.Miss) {
       misses.increment();
-      spring.miss();
+      springCounters.miss();
     } else if (event instanceof CacheEvent.NearHit) {
       ownCacheMeters().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
-      Meters.of(waits, wait.end()).record(wait.duration());
+      Meters.meterFor(waits, wait.end()).record(wait.duration());
     } else if (!countLoad(event) && !countLease(event)) {
       countOther(event);
     }
@@ -229,7 +231,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.LoadEnded ended) {
       loadsActive.decrementAndGet();
       if (ended.end() != LoadEnd.AVOIDED) {
-        Meters.of(loads, ended.end()).record(ended.duration());
+        Meters.meterFor(loads, ended.end()).record(ended.duration());
       }
     } else if (event instanceof CacheEvent.LoadAvoided) {
       loadsAvoided.increment();
@@ -240,10 +242,10 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.FillEnded fill) {
       countFill(fill);
     } else if (event instanceof CacheEvent.NotStored skipped) {
-      notStored.increment();
+      valuesNotStored.increment();
       // A Redis that is out of memory refuses the lease too, so no FillEnded event follows.
       if (Coordinator.STORE_FULL.equals(skipped.reason())) {
-        Meters.of(fills, FillOutcome.REFUSED).increment();
+        Meters.meterFor(fills, FillOutcome.REFUSED).increment();
       }
     } else {
       return false;
@@ -253,32 +255,33 @@ final class CacheMeters {
 
   private void countFill(CacheEvent.FillEnded fill) {
     FillOutcome outcome = fill.outcome();
-    (outcome == null ? fillsUnknown : Meters.of(fills, outcome)).increment();
+    (outcome == null ? fillsWithUnknownOutcome : Meters.meterFor(fills, outcome)).increment();
     if (outcome == FillOutcome.STORED_LATE) {
-      duplicatesLate.increment();
+      duplicateLoadsStoredLate.increment();
     } else if (outcome == FillOutcome.SUPERSEDED) {
-      duplicatesSuperseded.increment();
+      duplicateLoadsSuperseded.increment();
     }
     if (outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE) {
-      spring.put();
+      springCounters.recordPut();
     }
   }
 
   private boolean countLease(CacheEvent event) {
     if (event instanceof CacheEvent.LeaseGranted grant) {
-      Counter kind = grant.seq() > 1 ? grantedAgain : granted;
-      (grant.degraded() ? grantedDegraded : kind).increment();
+      Counter kind = grant.seq() > 1 ? leasesRegranted : granted;
+      (grant.degraded() ? degradedGrants : kind).increment();
     } else if (event instanceof CacheEvent.LeaseContended) {
       contended.increment();
     } else if (event instanceof CacheEvent.LeaseRenewed) {
-      renewed.increment();
+      leaseRenewals.increment();
     } else if (event instanceof CacheEvent.LeaseLost lost) {
-      Counter taken = lost.outcome() == ExtendOutcome.INVALIDATED ? leaseInvalidated : leaseTaken;
-      (lost.outcome() == null ? leaseRanOut : taken).increment();
+      Counter taken =
+          lost.outcome() == ExtendOutcome.INVALIDATED ? leaseInvalidated : leasesTakenOver;
+      (lost.outcome() == null ? leasesExpired : taken).increment();
     } else if (event instanceof CacheEvent.LeaseEnded ended) {
-      leaseHeld.record(ended.held());
-      leaseMargin.record(Meters.atLeastZero(ended.margin()));
-      leaseUse.record(fraction(ended.held(), ended.leaseTime()));
+      leaseHoldTime.record(ended.held());
+      leaseTimeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
+      leaseFractionUsed.record(fraction(ended.held(), ended.leaseTime()));
     } else if (event instanceof CacheEvent.LeaseTooShort) {
       leaseTooShort.increment();
     } else {
@@ -293,17 +296,18 @@ final class CacheMeters {
 
   private void countOther(CacheEvent event) {
     if (event instanceof Degraded how && how.how() == Degraded.How.FAILED) {
-      degradedFailed.increment();
+      degradedToFailure.increment();
     } else if (event instanceof Degraded how && how.how() == Degraded.How.LOAD) {
-      degradedLoad.increment();
+      degradedToLoad.increment();
     } else if (event instanceof CacheEvent.Unreadable) {
-      unreadable.increment();
+      unreadableEntries.increment();
     } else if (event instanceof ExtraLoad extra) {
-      Meters.of(extraLoads, extra.cause()).increment();
+      Meters.meterFor(extraLoads, extra.cause()).increment();
     } else if (event instanceof CacheEvent.SourceOverloaded) {
-      overloads.increment();
-    } else if (event instanceof CacheEvent.StoreFailed failed && !OwnCacheMeters.counts(failed)) {
-      Meters.named(
+      sourceOverloads.increment();
+    } else if (event instanceof CacheEvent.StoreFailed failed
+        && !OwnCacheMeters.coversOperation(failed)) {
+      Meters.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
           .increment();
     } else if (event instanceof CacheEvent.RefreshTooEarly) {
@@ -313,7 +317,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.InvalidationReplayed) {
       replayed.increment();
     } else if (event instanceof CacheEvent.InvalidationOverflow) {
-      overflowed.increment();
+      invalidationQueueOverflows.increment();
     } else {
       ownCacheMeters().count(event);
     }

@@ -17,79 +17,80 @@ final class LeaseMeters {
 
   private final Timer acquired;
   private final Timer refused;
-  private final AtomicInteger active = new AtomicInteger();
-  private final Map<LeaseOutcome, Timer> held;
-  private final Timer margin;
-  private final Counter extended;
-  private final Map<LeaseEvent.LossReason, Counter> lost;
+  private final AtomicInteger activeLeases = new AtomicInteger();
+  private final Map<LeaseOutcome, Timer> holdTimeByOutcome;
+  private final Timer timeLeftAtEnd;
+  private final Counter extensionCount;
+  private final Map<LeaseEvent.LossReason, Counter> lossesByReason;
   private final Map<String, Counter> failures;
   private final Map<String, Counter> unknownOutcomes;
-  private final Counter cleanedReleased;
-  private final Counter cleanedNothing;
-  private final Counter cleanedUnknown;
+  private final Counter cleanupsThatReleased;
+  private final Counter cleanupsThatFoundNoLease;
+  private final Counter cleanupsWithUnknownOutcome;
 
   LeaseMeters(Meters meters) {
     String wait = "paddock.lease.wait";
     String aboutWait = "How long callers asked and waited for a lease, by outcome";
     acquired = meters.timer(wait, aboutWait, "outcome", "acquired");
     refused = meters.timer(wait, aboutWait, "outcome", "refused");
-    meters.gauge("paddock.lease.active", "Leases held by this process", active);
-    held =
-        Meters.perValue(
+    meters.gauge("paddock.lease.active", "Leases held by this process", activeLeases);
+    holdTimeByOutcome =
+        Meters.meterPerEnumConstant(
             LeaseOutcome.class,
             outcome ->
                 meters.timer(
                     "paddock.lease.held", "How long leases were held", "outcome", outcome));
-    margin =
+    timeLeftAtEnd =
         meters.timer(
             "paddock.lease.margin", "Validity remaining when leases were released; 0 if expired");
-    extended = meters.counter("paddock.lease.extended", "Extensions of leases");
-    lost =
-        Meters.perValue(
+    extensionCount = meters.counter("paddock.lease.extended", "Extensions of leases");
+    lossesByReason =
+        Meters.meterPerEnumConstant(
             LeaseEvent.LossReason.class,
             reason ->
                 meters.counter(
                     "paddock.lease.lost", "Leases lost while they were held", "reason", reason));
     String failed = "paddock.lease.store.failed";
     String aboutFailed = "Operations that failed, or had no answer in time (unknown)";
-    Meters surelyFailed = meters.with("outcome", "failed");
-    Meters perhapsDone = meters.with("outcome", "unknown");
+    Meters surelyFailed = meters.withTag("outcome", "failed");
+    Meters perhapsDone = meters.withTag("outcome", "unknown");
     failures =
-        Meters.perName(
+        Meters.meterPerName(
             OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
     unknownOutcomes =
-        Meters.perName(OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
+        Meters.meterPerName(
+            OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
     String cleaned = "paddock.lease.cleaned.up";
     String aboutCleaned = "Releases retried after an unknown outcome, by result";
-    cleanedReleased = meters.counter(cleaned, aboutCleaned, "outcome", "released");
-    cleanedNothing = meters.counter(cleaned, aboutCleaned, "outcome", "nothing");
-    cleanedUnknown = meters.counter(cleaned, aboutCleaned, "outcome", "unknown");
+    cleanupsThatReleased = meters.counter(cleaned, aboutCleaned, "outcome", "released");
+    cleanupsThatFoundNoLease = meters.counter(cleaned, aboutCleaned, "outcome", "nothing");
+    cleanupsWithUnknownOutcome = meters.counter(cleaned, aboutCleaned, "outcome", "unknown");
   }
 
   void count(LeaseEvent event) {
     if (event instanceof LeaseEvent.Acquired got) {
-      active.incrementAndGet();
+      activeLeases.incrementAndGet();
       acquired.record(got.waited());
     } else if (event instanceof LeaseEvent.Refused gone) {
       refused.record(gone.waited());
     } else if (event instanceof LeaseEvent.Extended) {
-      extended.increment();
+      extensionCount.increment();
     } else if (event instanceof LeaseEvent.Lost loss) {
-      Meters.of(lost, loss.reason()).increment();
+      Meters.meterFor(lossesByReason, loss.reason()).increment();
     } else if (event instanceof LeaseEvent.Ended ended) {
-      active.decrementAndGet();
-      Meters.of(held, ended.outcome()).record(ended.held());
-      margin.record(Meters.atLeastZero(ended.margin()));
+      activeLeases.decrementAndGet();
+      Meters.meterFor(holdTimeByOutcome, ended.outcome()).record(ended.held());
+      timeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
     } else if (event instanceof LeaseEvent.StoreFailed failed) {
-      Meters.named(
+      Meters.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
           .increment();
     } else if (event instanceof LeaseEvent.CleanedUp cleaned) {
       Boolean released = cleaned.released();
       if (released == null) {
-        cleanedUnknown.increment();
+        cleanupsWithUnknownOutcome.increment();
       } else {
-        (released ? cleanedReleased : cleanedNothing).increment();
+        (released ? cleanupsThatReleased : cleanupsThatFoundNoLease).increment();
       }
     }
   }

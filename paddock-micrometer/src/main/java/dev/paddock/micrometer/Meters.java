@@ -55,7 +55,7 @@ final class Meters {
     this.histograms = histograms;
   }
 
-  Meters with(String key, String value) {
+  Meters withTag(String key, String value) {
     return new Meters(registry, tags.and(key, value), histograms);
   }
 
@@ -64,7 +64,7 @@ final class Meters {
   }
 
   Counter counter(String name, String description, String key, String value) {
-    return with(key, value).counter(name, description);
+    return withTag(key, value).counter(name, description);
   }
 
   Counter counter(String name, String description, String key, Enum<?> value) {
@@ -80,7 +80,7 @@ final class Meters {
   }
 
   Timer timer(String name, String description, String key, String value) {
-    return with(key, value).timer(name, description);
+    return withTag(key, value).timer(name, description);
   }
 
   Timer timer(String name, String description, String key, Enum<?> value) {
@@ -112,7 +112,7 @@ final class Meters {
         .register(registry);
   }
 
-  void total(String name, String description, DoubleSupplier value) {
+  void functionCounter(String name, String description, DoubleSupplier value) {
     // Micrometer holds the observed object weakly, so pass the registry, which stays reachable.
     FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
         .description(description)
@@ -120,7 +120,8 @@ final class Meters {
         .register(registry);
   }
 
-  static <E extends Enum<E>, M> Map<E, M> perValue(Class<E> values, Function<E, M> meter) {
+  static <E extends Enum<E>, M> Map<E, M> meterPerEnumConstant(
+      Class<E> values, Function<E, M> meter) {
     Map<E, M> all = new EnumMap<>(values);
     for (E value : values.getEnumConstants()) {
       all.put(value, meter.apply(value));
@@ -129,7 +130,7 @@ final class Meters {
   }
 
   /** Creates a meter for each name, keyed in upper case. The names must include {@link #OTHER}. */
-  static <M> Map<String, M> perName(String[] names, Function<String, M> meter) {
+  static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {
       all.put(name.toUpperCase(Locale.ROOT), meter.apply(name));
@@ -137,11 +138,11 @@ final class Meters {
     return all;
   }
 
-  static <E extends Enum<E>, M> M of(Map<E, M> meters, E value) {
+  static <E extends Enum<E>, M> M meterFor(Map<E, M> meters, E value) {
     return requireNonNull(meters.get(value));
   }
 
-  static <M> M named(Map<String, M> meters, String name) {
+  static <M> M meterForNameOrOther(Map<String, M> meters, String name) {
     @Nullable M meter = meters.get(name);
     return meter != null ? meter : requireNonNull(meters.get(OTHER.toUpperCase(Locale.ROOT)));
   }

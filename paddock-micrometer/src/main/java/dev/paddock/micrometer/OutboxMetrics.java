@@ -22,7 +22,7 @@ public final class OutboxMetrics {
    */
   public static void monitor(PaddockMetrics metrics, String name, Supplier<OutboxState> state) {
     requireNonNull(state, "state");
-    Meters meters = metrics.meters().with("outbox", name);
+    Meters meters = metrics.meters().withTag("outbox", name);
     meters.gauge(
         "paddock.outbox.backlog", "Undelivered rows", null, () -> (double) state.get().backlog());
     meters.gauge(
@@ -33,11 +33,13 @@ public final class OutboxMetrics {
     String delivery = "paddock.outbox.delivery";
     String about = "Deliveries by this process, by outcome";
     meters
-        .with("outcome", "delivered")
-        .total(delivery, about, () -> (double) state.get().delivered());
+        .withTag("outcome", "delivered")
+        .functionCounter(delivery, about, () -> (double) state.get().delivered());
     meters
-        .with("outcome", "repeated")
-        .total(delivery, about, () -> (double) state.get().repeated());
-    meters.with("outcome", "failed").total(delivery, about, () -> (double) state.get().failures());
+        .withTag("outcome", "repeated")
+        .functionCounter(delivery, about, () -> (double) state.get().repeated());
+    meters
+        .withTag("outcome", "failed")
+        .functionCounter(delivery, about, () -> (double) state.get().failures());
   }
 }

@@ -17,37 +17,37 @@ final class OwnCacheMeters {
     "mget", "expire", "raise", "keep_marker", "read_marker", "read_tag_log"
   };
 
-  private final SpringCounters spring;
+  private final SpringCounters springCounters;
   private final Counter negativeHits;
   private final Counter nearHits;
   private final Counter staleReads;
   private final Counter outageReads;
   private final Timer staleAge;
-  private final Counter outdated;
+  private final Counter outdatedEntries;
   private final Counter markersLost;
-  private final Counter degradedFallback;
-  private final Counter degradedStale;
+  private final Counter degradedToFallback;
+  private final Counter degradedToStale;
   private final Counter invalidatedHard;
   private final Counter invalidatedSoft;
   private final Counter invalidatedTag;
-  private final Counter cleared;
+  private final Counter cacheClears;
   private final Map<String, Counter> failures;
   private final Map<String, Counter> unknownOutcomes;
 
-  OwnCacheMeters(Meters meters, SpringCounters spring) {
-    this.spring = spring;
-    negativeHits = CacheMeters.read(meters, "negative");
-    nearHits = CacheMeters.read(meters, "near");
-    staleReads = CacheMeters.read(meters, "stale");
-    outageReads = CacheMeters.read(meters, "outage");
+  OwnCacheMeters(Meters meters, SpringCounters springCounters) {
+    this.springCounters = springCounters;
+    negativeHits = CacheMeters.registerReadCounter(meters, "negative");
+    nearHits = CacheMeters.registerReadCounter(meters, "near");
+    staleReads = CacheMeters.registerReadCounter(meters, "stale");
+    outageReads = CacheMeters.registerReadCounter(meters, "outage");
     staleAge = meters.timer("paddock.stale.age", "How long served values had been stale");
-    outdated =
+    outdatedEntries =
         meters.counter(
             "paddock.outdated", "Stored entries outdated by a tag, or by clearing the cache");
     markersLost =
         meters.counter("paddock.marker.lost", "Misses caused by a lost tag or cache marker");
-    degradedFallback = CacheMeters.degraded(meters, Degraded.How.FALLBACK);
-    degradedStale = CacheMeters.degraded(meters, Degraded.How.STALE);
+    degradedToFallback = CacheMeters.degraded(meters, Degraded.How.FALLBACK);
+    degradedToStale = CacheMeters.degraded(meters, Degraded.How.STALE);
     String invalidation = "paddock.invalidation";
     String aboutInvalidation =
         "Keys invalidated (hard) or made stale (soft), tags invalidated (tag), and the cache cleared"
@@ -55,49 +55,49 @@ final class OwnCacheMeters {
     invalidatedHard = meters.counter(invalidation, aboutInvalidation, "kind", "hard");
     invalidatedSoft = meters.counter(invalidation, aboutInvalidation, "kind", "soft");
     invalidatedTag = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
-    cleared = meters.counter(invalidation, aboutInvalidation, "kind", "all");
-    failures = CacheMeters.failures(meters, "failed", OPERATIONS);
-    unknownOutcomes = CacheMeters.failures(meters, "unknown", OPERATIONS);
+    cacheClears = meters.counter(invalidation, aboutInvalidation, "kind", "all");
+    failures = CacheMeters.registerFailureCounters(meters, "failed", OPERATIONS);
+    unknownOutcomes = CacheMeters.registerFailureCounters(meters, "unknown", OPERATIONS);
   }
 
-  static boolean counts(CacheEvent.StoreFailed failed) {
+  static boolean coversOperation(CacheEvent.StoreFailed failed) {
     return Arrays.stream(OPERATIONS).anyMatch(failed.operation()::equalsIgnoreCase);
   }
 
   void count(CacheEvent event) {
     if (event instanceof CacheEvent.NearHit) {
-      hit(nearHits);
+      recordHit(nearHits);
     } else if (event instanceof CacheEvent.Hit) {
-      hit(negativeHits);
+      recordHit(negativeHits);
     } else if (event instanceof CacheEvent.StaleServed stale) {
       staleAge.record(stale.age());
       if (!stale.afterMiss()) {
-        hit(staleReads);
+        recordHit(staleReads);
       }
     } else if (event instanceof CacheEvent.OutageServed) {
-      hit(outageReads);
+      recordHit(outageReads);
     } else if (event instanceof CacheEvent.Outdated) {
-      outdated.increment();
+      outdatedEntries.increment();
     } else if (event instanceof CacheEvent.MarkerLost) {
       markersLost.increment();
     } else if (event instanceof Degraded how) {
-      (how.how() == Degraded.How.STALE ? degradedStale : degradedFallback).increment();
+      (how.how() == Degraded.How.STALE ? degradedToStale : degradedToFallback).increment();
     } else if (event instanceof CacheEvent.Invalidated invalidated) {
       (invalidated.hard() ? invalidatedHard : invalidatedSoft).increment();
       if (invalidated.hard()) {
-        spring.removal();
+        springCounters.recordRemoval();
       }
     } else if (event instanceof CacheEvent.TagInvalidated by) {
-      (by.tag() == null ? cleared : invalidatedTag).increment();
+      (by.tag() == null ? cacheClears : invalidatedTag).increment();
     } else if (event instanceof CacheEvent.StoreFailed failed) {
-      Meters.named(
+      Meters.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
           .increment();
     }
   }
 
-  private void hit(Counter result) {
+  private void recordHit(Counter result) {
     result.increment();
-    spring.hit();
+    springCounters.hit();
   }
 }

@@ -51,30 +51,31 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private final MeterRegistry registry;
   private final Tags tags;
   private final Meters meters;
-  private final StateMeters state;
+  private final StateMeters stateMeters;
   private final @Nullable String cacheManager;
   private final @Nullable Function<? super String, String> leaseTag;
-  private final ConcurrentHashMap<String, CacheMeters> caches = new ConcurrentHashMap<>();
-  private final ConcurrentHashMap<String, LeaseMeters> leases = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, CacheMeters> metersByCache = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, LeaseMeters> metersByLeaseTag = new ConcurrentHashMap<>();
 
   /** The number of open circuit breakers according to events, used if no Paddock is monitored. */
-  private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger openBreakerCount = new AtomicInteger();
 
-  private final Counter opened;
+  private final Counter breakerOpenings;
 
   private PaddockMetrics(Builder builder) {
     registry = builder.registry;
     tags = builder.tags;
     meters = new Meters(registry, tags, builder.histograms);
-    state = new StateMeters(meters);
+    stateMeters = new StateMeters(meters);
     cacheManager = builder.springNames ? builder.managerOrDefault() : null;
     leaseTag = builder.leaseTag;
     meters.gauge(
         "paddock.breaker.open",
         "Open circuit breakers; each shard has one",
         null,
-        () -> state.openBreakers().orElseGet(open::get));
-    opened = meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
+        () -> stateMeters.openBreakers().orElseGet(openBreakerCount::get));
+    breakerOpenings =
+        meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
     builder.caches.forEach(this::of);
   }
 
@@ -106,7 +107,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * @param queued returns the size of the integration's queue for a cache name
    */
   public void monitor(Paddock paddock, ToIntFunction<String> queued) {
-    state.add(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
+    stateMeters.add(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
   }
 
   /**
@@ -117,13 +118,13 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * @param adopted the names of further caches, whose values the application stores itself
    */
   public void registerCaches(Collection<String> adopted) {
-    state.ownCaches().forEach(cache -> register(cache, false));
+    stateMeters.ownCaches().forEach(cache -> register(cache, false));
     adopted.forEach(cache -> register(cache, true));
-    state.registerAll();
+    stateMeters.registerAll();
   }
 
   private void register(String cache, boolean adopted) {
-    caches.computeIfAbsent(cache, absent -> createMeters(cache, adopted));
+    metersByCache.computeIfAbsent(cache, absent -> createMeters(cache, adopted));
   }
 
   Meters meters() {
@@ -135,16 +136,16 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     if (event instanceof CacheEvent.BreakerChanged changed) {
       // A circuit breaker belongs to a shard, so the event's cache is irrelevant.
       if (changed.open()) {
-        open.incrementAndGet();
-        opened.increment();
+        openBreakerCount.incrementAndGet();
+        breakerOpenings.increment();
       } else {
-        open.decrementAndGet();
+        openBreakerCount.decrementAndGet();
       }
       return;
     }
     of(event.cache()).count(event);
     if (!(event instanceof CacheEvent.Hit || event instanceof CacheEvent.NearHit)) {
-      state.onEvent(event.cache());
+      stateMeters.onEvent(event.cache());
     }
   }
 
@@ -154,10 +155,11 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   }
 
   private CacheMeters of(String cache) {
-    CacheMeters known = caches.get(cache);
+    CacheMeters known = metersByCache.get(cache);
     return known != null
         ? known
-        : caches.computeIfAbsent(cache, absent -> createMeters(cache, state.isAdopted(cache)));
+        : metersByCache.computeIfAbsent(
+            cache, absent -> createMeters(cache, stateMeters.isAdopted(cache)));
   }
 
   private CacheMeters createMeters(String cache, boolean adopted) {
@@ -165,26 +167,29 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
         meters,
         cache,
         cacheManager == null
-            ? SpringCounters.off(cache)
+            ? SpringCounters.unpublished(cache)
             : new SpringCounters(registry, tags, cacheManager, cache),
         adopted);
   }
 
   private LeaseMeters leaseMeters(String name) {
     if (leaseTag == null) {
-      LeaseMeters known = leases.get("");
-      return known != null ? known : leases.computeIfAbsent("", all -> new LeaseMeters(meters));
+      LeaseMeters known = metersByLeaseTag.get("");
+      return known != null
+          ? known
+          : metersByLeaseTag.computeIfAbsent("", all -> new LeaseMeters(meters));
     }
     String value = leaseTag.apply(name);
     if (value == null || value.isEmpty()) {
       value = Meters.OTHER;
     }
-    LeaseMeters known = leases.get(value);
+    LeaseMeters known = metersByLeaseTag.get(value);
     if (known != null) {
       return known;
     }
-    String bounded = leases.size() < LEASE_TAGS_MAX ? value : Meters.OTHER;
-    return leases.computeIfAbsent(bounded, tag -> new LeaseMeters(meters.with("lease", tag)));
+    String bounded = metersByLeaseTag.size() < LEASE_TAGS_MAX ? value : Meters.OTHER;
+    return metersByLeaseTag.computeIfAbsent(
+        bounded, tag -> new LeaseMeters(meters.withTag("lease", tag)));
   }
 
   /** Builds a {@link PaddockMetrics}. Not thread-safe. */

@@ -58,9 +58,9 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class PaddockObservations {
-  private static final String NAME = "paddock.loader";
-  private static final String BULK_NAME = "paddock.bulk.loader";
-  private static final String WAIT_NAME = "paddock.waiter";
+  private static final String LOAD_OBSERVATION = "paddock.loader";
+  private static final String BULK_LOAD_OBSERVATION = "paddock.bulk.loader";
+  private static final String WAIT_OBSERVATION = "paddock.waiter";
 
   private final ObservationRegistry registry;
 
@@ -102,7 +102,7 @@ public final class PaddockObservations {
 
     @Override
     public @Nullable V load(K key, LoadContext<K, V> context) throws Exception {
-      return PaddockObservations.load(start(cache, context, parent), loader, key, context);
+      return PaddockObservations.load(startLoad(cache, context, parent), loader, key, context);
     }
 
     @Override
@@ -125,7 +125,7 @@ public final class PaddockObservations {
     @Override
     public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context)
         throws Exception {
-      return PaddockObservations.loadAsync(start(cache, context, parent), loader, key, context);
+      return PaddockObservations.loadAsync(startLoad(cache, context, parent), loader, key, context);
     }
 
     @Override
@@ -138,7 +138,7 @@ public final class PaddockObservations {
   @SuppressWarnings("try") // The scope variable is never read.
   private Consumer<WaitEnd> startWait(String cache, @Nullable Observation parent) {
     Observation observation =
-        Observation.createNotStarted(WAIT_NAME, registry)
+        Observation.createNotStarted(WAIT_OBSERVATION, registry)
             .contextualName("wait for " + cache)
             .lowCardinalityKeyValue("cache", cache);
     observation.getContext().setParentObservation(parent);
@@ -172,9 +172,10 @@ public final class PaddockObservations {
     return (keys, context) -> loadAll(startBulk(cache, parent), loader, keys, context);
   }
 
-  private Observation start(String cache, LoadContext<?, ?> context, @Nullable Observation parent) {
+  private Observation startLoad(
+      String cache, LoadContext<?, ?> context, @Nullable Observation parent) {
     Observation observation =
-        Observation.createNotStarted(NAME, registry)
+        Observation.createNotStarted(LOAD_OBSERVATION, registry)
             .contextualName("load " + cache)
             .lowCardinalityKeyValue("cache", cache)
             .lowCardinalityKeyValue("leased", String.valueOf(context.isLeased()));
@@ -183,7 +184,7 @@ public final class PaddockObservations {
 
   private Observation startBulk(String cache, @Nullable Observation parent) {
     Observation observation =
-        Observation.createNotStarted(BULK_NAME, registry)
+        Observation.createNotStarted(BULK_LOAD_OBSERVATION, registry)
             .contextualName("load many of " + cache)
             .lowCardinalityKeyValue("cache", cache);
     return startChild(observation, parent);

@@ -21,8 +21,8 @@ final class SpringCounters {
 
   SpringCounters(MeterRegistry registry, Tags tags, String cacheManager, String cache) {
     Tags all = tags.and("cache", cache, "cache.manager", cacheManager, "name", cache);
-    hits = gets(registry, all, "hit");
-    misses = gets(registry, all, "miss");
+    hits = registerGetsCounter(registry, all, "hit");
+    misses = registerGetsCounter(registry, all, "miss");
     puts =
         Counter.builder("cache.puts")
             .tags(all)
@@ -35,11 +35,11 @@ final class SpringCounters {
             .register(registry);
   }
 
-  static SpringCounters off(String cache) {
+  static SpringCounters unpublished(String cache) {
     return new SpringCounters(new CompositeMeterRegistry(), Tags.empty(), "", cache);
   }
 
-  private static Counter gets(MeterRegistry registry, Tags tags, String result) {
+  private static Counter registerGetsCounter(MeterRegistry registry, Tags tags, String result) {
     return Counter.builder("cache.gets")
         .tags(tags.and("result", result))
         .description(
@@ -56,11 +56,11 @@ final class SpringCounters {
     misses.increment();
   }
 
-  void put() {
+  void recordPut() {
     puts.increment();
   }
 
-  void removal() {
+  void recordRemoval() {
     removals.increment();
   }
 }

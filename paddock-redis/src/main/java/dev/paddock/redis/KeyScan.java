@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Scans for adopted values or their lease records, one primary at a time. A cursor consists of the
  * primary's first slot and its SCAN cursor. Without a {@link KeyScanner}, SCAN runs in a script.
  */
-record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean leased) {
+record KeyScan(
+    RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean scansLeases) {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
 
   CompletionStage<KeyPage> nextPage(@Nullable String cursor) {
@@ -49,7 +50,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
     byte[][] args = {
       bytes(cursor),
       bytes("MATCH"),
-      leased ? AdoptedForm.leasePattern(values) : values,
+      scansLeases ? AdoptedForm.leasePattern(values) : values,
       bytes("COUNT"),
       bytes("1000")
     };
@@ -64,7 +65,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
               }
               String next = new String(reply.get(0), ISO_8859_1);
               return new KeyPage(
-                  reply.stream().skip(1).map(key -> leased ? valueKey(key) : key).toList(),
+                  reply.stream().skip(1).map(key -> scansLeases ? valueKey(key) : key).toList(),
                   next.equals("0") ? nextServerCursor(slot) : slot + " " + next);
             });
   }

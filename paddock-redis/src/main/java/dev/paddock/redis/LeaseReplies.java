@@ -52,7 +52,7 @@ final class LeaseReplies {
   }
 
   /** Decodes the reply to an acquire, and passes the current holder's token to {@code seen}. */
-  static LeaseReply lease(List<byte[]> reply, long validMillis, LongConsumer seen)
+  static LeaseReply decodeAcquire(List<byte[]> reply, long validMillis, LongConsumer seen)
       throws MalformedReply {
     boolean handedOver = reply.size() > LEASE_FIELDS;
     requireLength(reply, handedOver ? LEASE_FIELDS + 1 : LEASE_FIELDS);
@@ -68,22 +68,23 @@ final class LeaseReplies {
         : new LeaseReply(status, 0, decimal(reply, 3, 16));
   }
 
-  static LeaseExtension extension(List<byte[]> reply, long validMillis) throws MalformedReply {
+  static LeaseExtension decodeExtension(List<byte[]> reply, long validMillis)
+      throws MalformedReply {
     requireLength(reply, MIN_FIELDS);
     return status(reply, Extension.class) == Extension.EXTENDED
         ? new LeaseExtension(true, validMillis)
         : LeaseExtension.LOST;
   }
 
-  static Boolean release(List<byte[]> reply) throws MalformedReply {
+  static Boolean decodeRelease(List<byte[]> reply) throws MalformedReply {
     requireLength(reply, 1);
     return status(reply, Release.class) == Release.RELEASED;
   }
 
   /** Whether a server still had the owner's lease, and if so its token. */
-  record TtlUpdate(boolean kept, long token) {}
+  record TtlUpdate(boolean leaseFound, long token) {}
 
-  static TtlUpdate expiry(List<byte[]> reply) throws MalformedReply {
+  static TtlUpdate decodeTtlUpdate(List<byte[]> reply) throws MalformedReply {
     requireLength(reply, EXPIRY_FIELDS);
     return new TtlUpdate(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
   }
@@ -96,7 +97,7 @@ final class LeaseReplies {
       long nowMillis,
       @Nullable String holder) {}
 
-  static Inspection inspection(List<byte[]> reply) throws MalformedReply {
+  static Inspection decodeInspection(List<byte[]> reply) throws MalformedReply {
     requireLength(reply, INSPECTION_FIELDS);
     boolean held = status(reply, LockState.class) == LockState.HELD;
     return new Inspection(

@@ -20,7 +20,7 @@ final class PermitMessages {
   private static final Pattern REPLY =
       Pattern.compile(
           "PERMITS [0-9]+ [0-9]+ ([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9}) ([NRF]) (.*)");
-  private static final Pattern NOTIFICATION = Pattern.compile("[0-9]{1,9}");
+  private static final Pattern PROCESS_COUNT = Pattern.compile("[0-9]{1,9}");
 
   private PermitMessages() {}
 
@@ -48,7 +48,7 @@ final class PermitMessages {
     };
   }
 
-  static PermitReply reply(@Nullable List<byte[]> reply, Replies.ServerTimeListener clock)
+  static PermitReply decodeReply(@Nullable List<byte[]> reply, Replies.ServerTimeListener clock)
       throws Replies.MalformedReply {
     return Replies.decode(reply, clock, (status, rest) -> parse(requireNonNull(reply).get(0)));
   }
@@ -74,7 +74,7 @@ final class PermitMessages {
    */
   static void deliver(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);
-    Matcher count = NOTIFICATION.matcher(text);
+    Matcher count = PROCESS_COUNT.matcher(text);
     int processes = count.lookingAt() ? Integer.parseInt(count.group()) : 0;
     listener.changed(processes, processes == 0 || text.contains(process));
   }

@@ -280,7 +280,11 @@ public final class RedisFillStore implements FillStore {
       args = ScriptArguments.append(args, ADOPTED);
     }
     long asked = environment.nanoTime();
-    call(Script.GET_OR_ACQUIRE, key, args, (status, rest) -> Replies.acquire(status, rest, form))
+    call(
+            Script.GET_OR_ACQUIRE,
+            key,
+            args,
+            (status, rest) -> Replies.decodeAcquire(status, rest, form))
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
@@ -310,7 +314,7 @@ public final class RedisFillStore implements FillStore {
     if (form == ValueForm.ADOPTED && request.receipt() != FillRequest.Receipt.NONE) {
       args = ScriptArguments.append(args, ScriptArguments.receipt(request));
     }
-    return call(form.fillScript, "FILL", request.key(), args, Replies::fill);
+    return call(form.fillScript, "FILL", request.key(), args, Replies::decodeFill);
   }
 
   @Override
@@ -341,7 +345,7 @@ public final class RedisFillStore implements FillStore {
       changeChannel(key.space())
     };
     long asked = environment.nanoTime();
-    call(Script.PUT, key, args, Replies::put)
+    call(Script.PUT, key, args, Replies::decodePut)
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
@@ -373,7 +377,7 @@ public final class RedisFillStore implements FillStore {
     byte[][] args = {
       mode, ScriptArguments.millis(holdOffMillis), publishMode, changeChannel(key.space())
     };
-    return discardResult(call(Script.INVALIDATE, operation, key, args, Replies::done));
+    return discardResult(call(Script.INVALIDATE, operation, key, args, Replies::decodeDone));
   }
 
   private static CompletionStage<Void> discardResult(CompletionStage<Boolean> reply) {
@@ -401,7 +405,7 @@ public final class RedisFillStore implements FillStore {
       changeChannel(request.space()),
       request.label().getBytes(UTF_8)
     };
-    return call(Script.RAISE_BARRIER, request.key(), args, Replies::barrier);
+    return call(Script.RAISE_BARRIER, request.key(), args, Replies::decodeInvalidationTime);
   }
 
   @Override
@@ -419,7 +423,7 @@ public final class RedisFillStore implements FillStore {
         new ChangeMessages(
             space,
             listener,
-            key -> call(Script.READ_BARRIER, key, new byte[0][], Replies::barrier)));
+            key -> call(Script.READ_BARRIER, key, new byte[0][], Replies::decodeInvalidationTime)));
   }
 
   @Override
@@ -428,7 +432,7 @@ public final class RedisFillStore implements FillStore {
       // Skip the probe script, because the ACL may allow only the application's own keys.
       return FillStore.super.probe(key);
     }
-    return discardResult(call(Script.PROBE, key, new byte[0][], Replies::done));
+    return discardResult(call(Script.PROBE, key, new byte[0][], Replies::decodeDone));
   }
 
   @Override
@@ -467,7 +471,7 @@ public final class RedisFillStore implements FillStore {
     if (note != 0) {
       args = ScriptArguments.append(args, ScriptArguments.note(note, 0, 0), publishMode);
     }
-    return call(Script.EXTEND, key, args, Replies::extend);
+    return call(Script.EXTEND, key, args, Replies::decodeExtend);
   }
 
   @Override
@@ -501,7 +505,7 @@ public final class RedisFillStore implements FillStore {
     if (option.length > 0) {
       args = ScriptArguments.append(args, option);
     }
-    return call(Script.RELEASE, key, args, Replies::release);
+    return call(Script.RELEASE, key, args, Replies::decodeRelease);
   }
 
   @Override
@@ -545,7 +549,7 @@ public final class RedisFillStore implements FillStore {
         key,
         new byte[][] {key.bytes()},
         PermitMessages.arguments(request, publishMode),
-        PermitMessages::reply);
+        PermitMessages::decodeReply);
   }
 
   @Override

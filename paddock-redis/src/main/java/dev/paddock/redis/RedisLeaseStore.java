@@ -295,7 +295,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                 keys,
                 args,
                 reply ->
-                    LeaseReplies.lease(
+                    LeaseReplies.decodeAcquire(
                         reply, validMillis(request.leaseMillis()), this::recordToken));
     CompletionStage<LeaseReply> sent =
         request.predecessor().isEmpty()
@@ -345,7 +345,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
             name,
             keys,
             args,
-            reply -> LeaseReplies.extension(reply, validMillis(leaseMillis)));
+            reply -> LeaseReplies.decodeExtension(reply, validMillis(leaseMillis)));
     return requiredAcks == 0
         ? extending
         : extending.thenCompose(
@@ -355,7 +355,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     byte[][] args = {owner.getBytes(US_ASCII), publishMode};
-    return endLease(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::release);
+    return endLease(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::decodeRelease);
   }
 
   @Override
@@ -365,7 +365,10 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       owner.getBytes(US_ASCII), ScriptArguments.unpaddedDecimal(millis), publishMode
     };
     return endLease(
-        LeaseScript.LEASE_EXPIRE, name, args, reply -> LeaseReplies.expiry(reply).kept());
+        LeaseScript.LEASE_EXPIRE,
+        name,
+        args,
+        reply -> LeaseReplies.decodeTtlUpdate(reply).leaseFound());
   }
 
   private CompletionStage<Boolean> endLease(
@@ -427,7 +430,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
             name,
             keys,
             new byte[0][],
-            LeaseReplies::inspection)
+            LeaseReplies::decodeInspection)
         .thenApply(report);
   }
 

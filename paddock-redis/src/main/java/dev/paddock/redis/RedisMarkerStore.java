@@ -22,8 +22,8 @@ import java.util.function.BooleanSupplier;
  * operation is one script call.
  */
 final class RedisMarkerStore implements MarkerStore {
-  static final ScriptText KEEP = script("KEEP_MARKER");
-  static final ScriptText READ = script("READ_MARKER");
+  static final ScriptText KEEP_SCRIPT = script("KEEP_MARKER");
+  static final ScriptText READ_SCRIPT = script("READ_MARKER");
 
   private static final byte[] NOTHING = {};
   private static final int LOG_ENTRY_LENGTH = 8;
@@ -45,7 +45,7 @@ final class RedisMarkerStore implements MarkerStore {
 
   @Override
   public CompletionStage<Marker> read(StoreKey key) {
-    return call(READ, "READ_MARKER", key, Replies::marker, NOTHING);
+    return call(READ_SCRIPT, "READ_MARKER", key, Replies::decodeMarker, NOTHING);
   }
 
   @Override
@@ -55,10 +55,10 @@ final class RedisMarkerStore implements MarkerStore {
 
   private CompletionStage<Marker> keep(StoreKey key, BarrierRequest request, byte[] logEntry) {
     return call(
-        KEEP,
+        KEEP_SCRIPT,
         "KEEP_MARKER",
         key,
-        Replies::marker,
+        Replies::decodeMarker,
         ScriptArguments.millis(request.aheadMillis()),
         ScriptArguments.millis(request.ttlMillis()),
         logEntry);
@@ -74,12 +74,12 @@ final class RedisMarkerStore implements MarkerStore {
   public CompletionStage<TagLog> readLog(byte[] space, long from) {
     ScriptArguments.requireAtLeast(0, from, "from");
     return call(
-        READ,
+        READ_SCRIPT,
         "READ_MARKER",
         BarrierRequest.keyOf(space, null),
         (status, rest) ->
             parseTagLog(
-                Replies.marker(status, rest), from, new String(rest.remainder(), ISO_8859_1)),
+                Replies.decodeMarker(status, rest), from, new String(rest.remainder(), ISO_8859_1)),
         Digits.decimal(from, 10));
   }
 

@@ -59,15 +59,15 @@ final class RedlockAcquire {
   private final RedlockCleanup cleanup;
   private final LeaseRequest request;
   private final byte[][] keys;
-  private final byte[] bucket;
-  private final String subject;
+  private final byte[] counterBucket;
+  private final String leaseDescription;
   private final long startNanos;
   private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
   private final CompletableFuture<LeaseReply> result = new CompletableFuture<>();
 
   private final @Nullable Vote[] votes;
-  private final @Nullable StoreException[] failures;
-  private final boolean[] answered;
+  private final @Nullable StoreException[] voteFailures;
+  private final boolean[] voteAnswered;
   private final @Nullable Commit[] commits;
   private final boolean[] commitAnswered;
   private final @Nullable StoreException[] commitFailures;
@@ -86,12 +86,12 @@ final class RedlockAcquire {
     this.cleanup = cleanup;
     this.request = request;
     this.keys = RedlockKeys.of(request.name());
-    this.bucket = RedlockKeys.bucket(request.name());
-    this.subject = "the lease " + request.name();
+    this.counterBucket = RedlockKeys.bucket(request.name());
+    this.leaseDescription = "the lease " + request.name();
     this.startNanos = group.environment().nanoTime();
     this.votes = new Vote[group.size()];
-    this.failures = new StoreException[group.size()];
-    this.answered = new boolean[group.size()];
+    this.voteFailures = new StoreException[group.size()];
+    this.voteAnswered = new boolean[group.size()];
     this.commits = new Commit[group.size()];
     this.commitAnswered = new boolean[group.size()];
     this.commitFailures = new StoreException[group.size()];
@@ -148,7 +148,7 @@ final class RedlockAcquire {
       ScriptArguments.millis(
           server.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
       RedlockGroup.ascii(request.waiting().name()),
-      bucket,
+      counterBucket,
       group.configFingerprint(),
       request.holder().getBytes(UTF_8)
     };
@@ -156,7 +156,7 @@ final class RedlockAcquire {
         .callIfEligible(
             RedlockScript.REDLOCK_ACQUIRE.text(),
             "ACQUIRE",
-            subject,
+            leaseDescription,
             keys,
             args,
             RedlockReplies::vote)
@@ -178,9 +178,9 @@ final class RedlockAcquire {
 
   private void onVote(RedlockServer server, @Nullable Vote vote, @Nullable StoreException error) {
     int index = server.index();
-    answered[index] = true;
+    voteAnswered[index] = true;
     votes[index] = vote;
-    failures[index] = error;
+    voteFailures[index] = error;
     if (vote != null) {
       lastVoteNanos = group.environment().nanoTime();
     }
@@ -207,7 +207,7 @@ final class RedlockAcquire {
     return vote != null && vote.status() == VoteStatus.GRANTED;
   }
 
-  private boolean isHeld(int index) {
+  private boolean isHeldByOther(int index) {
     Vote vote = votes[index];
     return vote != null && vote.status() == VoteStatus.HELD;
   }
@@ -229,9 +229,9 @@ final class RedlockAcquire {
       if (isGranted(i)) {
         grants++;
         greatest = Math.max(greatest, requireNonNull(vote).token());
-      } else if (isHeld(i)) {
+      } else if (isHeldByOther(i)) {
         held++;
-      } else if (!answered[i]) {
+      } else if (!voteAnswered[i]) {
         open++;
       }
     }
@@ -248,7 +248,7 @@ final class RedlockAcquire {
       }
     } else if (grants + open < group.majority()) {
       if (anotherHasMajority()) {
-        refuse();
+        completeAsHeld();
       } else if (grants + held + open < group.majority()) {
         fail("too few servers voted");
       } else if (open == 0) {
@@ -260,7 +260,7 @@ final class RedlockAcquire {
   private boolean anotherHasMajority() {
     Map<String, Integer> owners = new HashMap<>();
     for (int i = 0; i < group.size(); i++) {
-      if (isHeld(i)
+      if (isHeldByOther(i)
           && owners.merge(requireNonNull(votes[i]).owner(), 1, Integer::sum) >= group.majority()) {
         return true;
       }
@@ -273,7 +273,7 @@ final class RedlockAcquire {
     Arrays.fill(commitAnswered, false);
     List<RedlockServer> asked = new ArrayList<>();
     for (RedlockServer server : group.servers()) {
-      if (isGranted(server.index()) || !answered[server.index()]) {
+      if (isGranted(server.index()) || !voteAnswered[server.index()]) {
         asked.add(server);
       } else {
         commitAnswered[server.index()] = true;
@@ -282,7 +282,7 @@ final class RedlockAcquire {
     byte[][] args = {
       RedlockGroup.ascii(request.owner()),
       RedlockGroup.ascii(Long.toString(token)),
-      bucket,
+      counterBucket,
       group.configFingerprint()
     };
     if (commitRound != null) {
@@ -299,7 +299,7 @@ final class RedlockAcquire {
                 server.callIfEligible(
                     RedlockScript.REDLOCK_COMMIT.text(),
                     "COMMIT",
-                    subject,
+                    leaseDescription,
                     keys,
                     args,
                     RedlockReplies::commit),
@@ -375,7 +375,7 @@ final class RedlockAcquire {
             LeaseReply.Status.GRANTED, token, RedisLeaseStore.validMillis(request.leaseMillis())));
   }
 
-  private void refuse() {
+  private void completeAsHeld() {
     releaseVotes();
     result.complete(heldReply());
   }
@@ -387,7 +387,7 @@ final class RedlockAcquire {
     cleanup.release(unsure, request.name(), request.owner(), request.leaseMillis());
     LeaseReply held = heldReply();
     new RedlockSplit(group, cleanup, request, votes, startNanos + 2 * group.timeoutNanos())
-        .settle(lastVoteNanos - startNanos)
+        .releaseAndCheckHeld(lastVoteNanos - startNanos)
         .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED));
   }
 
@@ -395,7 +395,7 @@ final class RedlockAcquire {
   private LeaseReply heldReply() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {
-      if (isHeld(i) || isGranted(i)) {
+      if (isHeldByOther(i) || isGranted(i)) {
         ends.add(requireNonNull(votes[i]).leftMillis());
       }
     }
@@ -411,7 +411,7 @@ final class RedlockAcquire {
       int i = server.index();
       Vote vote = votes[i];
       Commit commit = commits[i];
-      StoreException failure = commitFailures[i] == null ? failures[i] : commitFailures[i];
+      StoreException failure = commitFailures[i] == null ? voteFailures[i] : commitFailures[i];
       boolean amnesia =
           (vote != null && vote.status() == VoteStatus.AMNESIA)
               || (commit != null && commit.status() == CommitStatus.AMNESIA);
@@ -430,7 +430,7 @@ final class RedlockAcquire {
     result.completeExceptionally(
         new StoreException(
             "ACQUIRE of "
-                + subject
+                + leaseDescription
                 + ": "
                 + why
                 + ", "
@@ -460,7 +460,7 @@ final class RedlockAcquire {
     List<RedlockServer> mayHold = new ArrayList<>();
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];
-      StoreException failure = failures[server.index()];
+      StoreException failure = voteFailures[server.index()];
       // A server cannot hold this lease if it refused the request or certainly never ran it.
       boolean not =
           vote != null

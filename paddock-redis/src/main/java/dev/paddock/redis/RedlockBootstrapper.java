@@ -103,7 +103,7 @@ final class RedlockBootstrapper {
   private void collectCounters(
       List<RedlockServer> servers, Consumer<Map<RedlockServer, Counters>> then) {
     onSuccess(
-        sendToAll(servers, group::counters),
+        sendToAll(servers, group::readCounters),
         all -> {
           if (all.size() < group.majority()) {
             throw failure("only " + all.size() + " of " + group.size() + " servers answered");
@@ -191,7 +191,7 @@ final class RedlockBootstrapper {
     long latest = 0;
     for (Counters each : all.values()) {
       latest = Math.max(latest, each.nowMillis());
-      RedlockMonitor.merge(counters, each.all());
+      RedlockMonitor.mergeGreatest(counters, each.all());
     }
     for (int bucket = 0; bucket < RedlockKeys.BUCKETS; bucket++) {
       counters.merge(Integer.toString(bucket), (latest + 1) * 1000, Math::max);

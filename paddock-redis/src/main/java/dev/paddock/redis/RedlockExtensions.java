@@ -57,7 +57,7 @@ final class RedlockExtensions {
                     args,
                     reply ->
                         new TtlUpdate(
-                            LeaseReplies.extension(reply, leaseMillis).extended(), token)))
+                            LeaseReplies.decodeExtension(reply, leaseMillis).extended(), token)))
         .thenApply(
             kept ->
                 kept
@@ -90,8 +90,8 @@ final class RedlockExtensions {
                               server.publishMode(),
                               group.configFingerprint()
                             },
-                            LeaseReplies::expiry),
-                    TtlUpdate::kept));
+                            LeaseReplies::decodeTtlUpdate),
+                    TtlUpdate::leaseFound));
   }
 
   void stopRestoring(String owner) {
@@ -111,8 +111,8 @@ final class RedlockExtensions {
     private final CompletableFuture<Boolean> allAnswered = new CompletableFuture<>();
     private long token;
     private int answers;
-    private int extended;
-    private int lost;
+    private int serversExtended;
+    private int serversWithoutLease;
 
     Extension(String operation, String name, String owner, long leaseMillis) {
       this.operation = operation;
@@ -154,7 +154,7 @@ final class RedlockExtensions {
           "the lease " + name + " on " + server,
           new byte[][] {key},
           args,
-          reply -> LeaseReplies.extension(reply, leaseMillis));
+          reply -> LeaseReplies.decodeExtension(reply, leaseMillis));
     }
 
     @Override
@@ -163,20 +163,20 @@ final class RedlockExtensions {
       answers++;
       if (reply == null) {
         failures.add(server + ": " + (error == null ? "" : error.getMessage()));
-      } else if (reply.kept()) {
-        extended++;
+      } else if (reply.leaseFound()) {
+        serversExtended++;
         token = Math.max(token, reply.token());
-        if (extended >= group.majority()) {
+        if (serversExtended >= group.majority()) {
           result.complete(true);
         }
       } else {
-        lost++;
+        serversWithoutLease++;
         serversToRestore.add(server);
-        if (lost >= group.majority()) {
+        if (serversWithoutLease >= group.majority()) {
           result.complete(false);
         }
       }
-      if (extended >= group.majority() && extensionsByOwner.containsKey(owner)) {
+      if (serversExtended >= group.majority() && extensionsByOwner.containsKey(owner)) {
         serversToRestore.forEach(this::restore);
         serversToRestore.clear();
       }
@@ -189,9 +189,9 @@ final class RedlockExtensions {
                     + " of the lease "
                     + name
                     + ": no majority of the servers agreed; "
-                    + extended
+                    + serversExtended
                     + " extended it, "
-                    + lost
+                    + serversWithoutLease
                     + " do not have it; "
                     + String.join("; ", failures),
                 null,

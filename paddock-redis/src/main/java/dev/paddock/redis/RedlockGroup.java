@@ -28,7 +28,7 @@ final class RedlockGroup {
   static final int SERVERS_MIN = 3;
   static final int SERVERS_MAX = 31;
 
-  private static final String SUBJECT = "the server";
+  private static final String SERVER_DESCRIPTION = "the server";
 
   private final List<RedlockServer> servers = new ArrayList<>();
   private final Environment environment;
@@ -130,7 +130,7 @@ final class RedlockGroup {
                 server.call(
                     RedlockScript.REDLOCK_STATUS.text(),
                     "STATUS",
-                    SUBJECT,
+                    SERVER_DESCRIPTION,
                     RedlockKeys.ofServer(),
                     new byte[][] {configFingerprint},
                     RedlockReplies::status))
@@ -191,17 +191,17 @@ final class RedlockGroup {
     return server.call(
         RedlockScript.REDLOCK_READMIT.text(),
         "READMIT",
-        SUBJECT,
+        SERVER_DESCRIPTION,
         RedlockKeys.ofServer(),
         args,
         RedlockReplies::readmit);
   }
 
-  CompletionStage<RedlockReplies.Counters> counters(RedlockServer server) {
+  CompletionStage<RedlockReplies.Counters> readCounters(RedlockServer server) {
     return server.call(
         RedlockScript.REDLOCK_COUNTERS.text(),
         "COUNTERS",
-        SUBJECT,
+        SERVER_DESCRIPTION,
         RedlockKeys.ofServer(),
         new byte[][] {configFingerprint},
         RedlockReplies::counters);

@@ -87,7 +87,7 @@ final class RedlockMonitor {
     private Environment.@Nullable Timer timer;
     private boolean checking;
     // Whether the server is waiting for old leases to expire, so that an early check is useless.
-    private boolean waiting;
+    private boolean awaitsLeaseExpiry;
     private long lastCheckNanos = group.environment().nanoTime();
 
     ServerMonitor(RedlockServer server) {
@@ -113,7 +113,7 @@ final class RedlockMonitor {
     void checkSoon() {
       serial.execute(
           () -> {
-            if (checking || waiting) {
+            if (checking || awaitsLeaseExpiry) {
               return;
             }
             long since =
@@ -130,7 +130,7 @@ final class RedlockMonitor {
       }
       cancel();
       checking = true;
-      waiting = false;
+      awaitsLeaseExpiry = false;
       lastCheckNanos = group.environment().nanoTime();
       // Allow one timeout each to read the status, ask for the wait, collect counters and write
       // them.
@@ -169,14 +169,14 @@ final class RedlockMonitor {
         case VOTING, FOREIGN -> CompletableFuture.completedFuture(checkIntervalMillis);
         case OTHER_RUN -> CompletableFuture.completedFuture(RETRY_MILLIS);
         case WAITING -> {
-          serial.execute(() -> waiting = true);
+          serial.execute(() -> awaitsLeaseExpiry = true);
           yield CompletableFuture.completedFuture(Math.max(MIN_WAIT_MILLIS, asked.waitMillis()));
         }
-        case READY -> repair(asked.runId());
+        case READY -> restoreCounters(asked.runId());
       };
     }
 
-    private CompletionStage<Long> repair(String run) {
+    private CompletionStage<Long> restoreCounters(String run) {
       CounterCollector collection = new CounterCollector(server);
       return collection
           .start()
@@ -203,10 +203,10 @@ final class RedlockMonitor {
   private final class CounterCollector {
     private final RedlockServer excluded;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
-    private final Map<String, Long> greatest = new TreeMap<>();
+    private final Map<String, Long> greatestByBucket = new TreeMap<>();
     private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private int answers;
-    private int voting;
+    private int votingServers;
 
     CounterCollector(RedlockServer excluded) {
       this.excluded = excluded;
@@ -224,20 +224,20 @@ final class RedlockMonitor {
               group.timeoutNanos(),
               server ->
                   server.misconfiguration() == null
-                      ? group.counters(server)
+                      ? group.readCounters(server)
                       : CompletableFuture.failedFuture(new IllegalStateException("unfit")),
               (server, counters, error) -> {
                 answers++;
                 if (counters != null && counters.votingStatus() == VotingStatus.VOTING) {
-                  voting++;
-                  merge(greatest, counters.all());
+                  votingServers++;
+                  mergeGreatest(greatestByBucket, counters.all());
                 }
-                if (voting >= group.majority()) {
+                if (votingServers >= group.majority()) {
                   // Use a sorted copy, because the order of Map.copyOf differs between JVMs.
-                  result.complete(new TreeMap<>(greatest));
+                  result.complete(new TreeMap<>(greatestByBucket));
                 } else if (answers == others.size()) {
                   result.completeExceptionally(
-                      new IllegalStateException("only " + voting + " servers vote"));
+                      new IllegalStateException("only " + votingServers + " servers vote"));
                 }
               });
       CompletionStage<Map<String, Long>> done = result;
@@ -247,7 +247,7 @@ final class RedlockMonitor {
     }
   }
 
-  static void merge(Map<String, Long> greatest, List<Counter> counters) {
+  static void mergeGreatest(Map<String, Long> greatest, List<Counter> counters) {
     for (Counter each : counters) {
       greatest.merge(each.bucket(), each.token(), Math::max);
     }

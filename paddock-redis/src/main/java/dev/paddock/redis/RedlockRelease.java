@@ -28,8 +28,8 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   private final List<String> failures = new ArrayList<>();
   private @Nullable RedlockRound<Boolean> round;
   private int answers;
-  private int released;
-  private int notOwner;
+  private int releasedCount;
+  private int notOwnerCount;
 
   private RedlockRelease(RedlockGroup group, RedlockCleanup cleanup, String name, String owner) {
     this.group = group;
@@ -70,7 +70,7 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
                 "the lease " + name + " on " + server,
                 new byte[][] {keys[0], keys[1]},
                 new byte[][] {RedlockGroup.ascii(owner), server.publishMode()},
-                LeaseReplies::release),
+                LeaseReplies::decodeRelease),
         Boolean::booleanValue);
   }
 
@@ -82,13 +82,13 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
       unanswered.add(server);
       failures.add(server + ": " + (error == null ? "" : error.getMessage()));
     } else if (reply) {
-      released++;
+      releasedCount++;
     } else {
-      notOwner++;
+      notOwnerCount++;
     }
-    if (released >= group.majority()) {
+    if (releasedCount >= group.majority()) {
       result.complete(true);
-    } else if (notOwner >= group.majority()) {
+    } else if (notOwnerCount >= group.majority()) {
       result.complete(false);
     } else if (answers == group.size()) {
       result.completeExceptionally(
@@ -96,9 +96,9 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
               "RELEASE of the lease "
                   + name
                   + ": no majority of the servers agreed; "
-                  + released
+                  + releasedCount
                   + " released it, "
-                  + notOwner
+                  + notOwnerCount
                   + " did not have it; "
                   + String.join("; ", failures),
               null,

@@ -66,7 +66,7 @@ final class RedlockReplies {
   static Inspection inspection(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 7);
     return new Inspection(
-        LeaseReplies.inspection(reply.subList(0, 6)),
+        LeaseReplies.decodeInspection(reply.subList(0, 6)),
         LeaseReplies.status(reply.subList(6, 7), VotingStatus.class));
   }
 

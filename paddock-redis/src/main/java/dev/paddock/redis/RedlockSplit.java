@@ -78,9 +78,9 @@ final class RedlockSplit {
    * @return true if one appears to, and otherwise false after the retry delay; the stage never
    *     fails
    */
-  CompletionStage<Boolean> settle(long roundTripNanos) {
+  CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
-    return count(ownVotes, this::release)
+    return countMatching(ownVotes, this::release)
         .thenCompose(released -> released == ownVotes.size() ? findHolder() : completed(false))
         .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
   }
@@ -116,7 +116,7 @@ final class RedlockSplit {
       if (mayBeMajority(other.getValue().size())) {
         found =
             found.thenCombine(
-                count(other.getValue(), server -> stillVotesFor(server, other.getKey())),
+                countMatching(other.getValue(), server -> stillVotesFor(server, other.getKey())),
                 (before, votes) -> before || mayBeMajority(votes));
       }
     }
@@ -144,7 +144,7 @@ final class RedlockSplit {
   }
 
   /** Asks the servers concurrently, and counts those for which the answer is true. */
-  private static CompletionStage<Integer> count(
+  private static CompletionStage<Integer> countMatching(
       List<RedlockServer> servers, Function<RedlockServer, CompletionStage<Boolean>> ask) {
     CompletionStage<Integer> sum = completed(0);
     for (RedlockServer server : servers) {

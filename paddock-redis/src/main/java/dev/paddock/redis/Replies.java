@@ -72,21 +72,22 @@ final class Replies {
     }
     Replies parts = new Replies(reply.get(0));
     byte[] status = parts.nextField(MAX_STATUS_LENGTH, "its status is unknown");
-    long seconds = parts.number(1, SECONDS_DIGITS, "its time is invalid");
-    long micros = parts.number(1, MICROS_DIGITS, "its time is invalid");
+    long seconds = parts.nextNumber(1, SECONDS_DIGITS, "its time is invalid");
+    long micros = parts.nextNumber(1, MICROS_DIGITS, "its time is invalid");
     parts.nowMillis = seconds * 1000 + micros / 1000;
     clock.recordMillis(parts.nowMillis);
     return decoder.decode(status, parts);
   }
 
-  static AcquireReply acquire(byte[] name, Replies rest, ValueForm form) throws MalformedReply {
+  static AcquireReply decodeAcquire(byte[] name, Replies rest, ValueForm form)
+      throws MalformedReply {
     AcquireReply.Status status = status(name, AcquireReply.Status.class);
     byte[] epoch = rest.nextField(16, "its epoch is invalid");
     if (epoch.length != 16 || !Digits.isHex(epoch, 0)) {
       throw new MalformedReply("its epoch is invalid");
     }
-    long seq = rest.number(10, 10, "its seq is invalid");
-    long leftMillis = rest.number(16, 16, "its remaining time is invalid");
+    long seq = rest.nextNumber(10, 10, "its seq is invalid");
+    long leftMillis = rest.nextNumber(16, 16, "its remaining time is invalid");
     Matcher marker =
         ACQUIRE_DETAILS.matcher(
             new String(rest.nextField(51, "its marker is invalid"), ISO_8859_1));
@@ -129,49 +130,49 @@ final class Replies {
     throw new MalformedReply("its value is invalid");
   }
 
-  static FillOutcome fill(byte[] status, Replies rest) throws MalformedReply {
+  static FillOutcome decodeFill(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
     return status(status, FillOutcome.class);
   }
 
-  static PutOutcome put(byte[] status, Replies rest) throws MalformedReply {
+  static PutOutcome decodePut(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
     return status(status, PutOutcome.class);
   }
 
-  static ExtendOutcome extend(byte[] status, Replies rest) throws MalformedReply {
+  static ExtendOutcome decodeExtend(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
     return status(status, ExtendOutcome.class);
   }
 
-  static Boolean release(byte[] status, Replies rest) throws MalformedReply {
+  static Boolean decodeRelease(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
     return status(status, ReleaseStatus.class) == ReleaseStatus.RELEASED;
   }
 
-  static Boolean done(byte[] status, Replies rest) throws MalformedReply {
+  static Boolean decodeDone(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
     return status(status, DoneStatus.class) == DoneStatus.DONE;
   }
 
-  static Long barrier(byte[] status, Replies rest) throws MalformedReply {
+  static Long decodeInvalidationTime(byte[] status, Replies rest) throws MalformedReply {
     status(status, RaiseStatus.class);
-    long millis = rest.number(16, 16, "its invalidation timestamp is invalid");
+    long millis = rest.nextNumber(16, 16, "its invalidation timestamp is invalid");
     rest.requireEnd();
     return millis;
   }
 
-  static MarkerStore.Marker marker(byte[] status, Replies rest) throws MalformedReply {
+  static MarkerStore.Marker decodeMarker(byte[] status, Replies rest) throws MalformedReply {
     status(status, DoneStatus.class);
-    long epoch = rest.hex();
-    long barrier = rest.number(16, 16, "its timestamp is malformed");
-    long logLength = rest.number(10, 10, "its log length is malformed");
-    long ttlMillis = rest.number(16, 16, "its TTL is malformed");
+    long epoch = rest.nextHex();
+    long barrier = rest.nextNumber(16, 16, "its timestamp is malformed");
+    long logLength = rest.nextNumber(10, 10, "its log length is malformed");
+    long ttlMillis = rest.nextNumber(16, 16, "its TTL is malformed");
     long version = epoch == StoredEntry.NO_EPOCH ? barrier : epoch;
     return new MarkerStore.Marker(version, barrier, logLength, ttlMillis, rest.nowMillis);
   }
 
-  private long hex() throws MalformedReply {
+  private long nextHex() throws MalformedReply {
     byte[] digits = nextField(16, "its version is malformed");
     if (digits.length != 16 || !Digits.isHex(digits, 0)) {
       throw new MalformedReply("its version is malformed");
@@ -221,7 +222,7 @@ final class Replies {
     return Arrays.copyOfRange(bytes, from, end);
   }
 
-  private long number(int least, int most, String otherwise) throws MalformedReply {
+  private long nextNumber(int least, int most, String otherwise) throws MalformedReply {
     byte[] digits = nextField(most, otherwise);
     long value = digits.length < least ? -1 : Digits.decimal(digits, 0, digits.length);
     if (value < 0) {

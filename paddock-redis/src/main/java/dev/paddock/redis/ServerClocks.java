@@ -35,8 +35,8 @@ final class ServerClocks {
    * A use sets `used` and then reads `armed`, while the timer clears `armed` and then reads `used`.
    * At least one sees the other's write, so a server in use always has a timer.
    */
-  static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
-  static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(60);
+  static final long SYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
+  static final long SYNC_ON_USE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(60);
   static final long MAX_SAMPLE_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
   static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
   static final int SERVERS_MAX = 1024;
@@ -99,11 +99,11 @@ final class ServerClocks {
   private ServerClock markInUse(Object server, byte[] key, long now) {
     ServerClock clock = clockOf(server, key);
     if (!clock.used) {
-      clock.key = key;
+      clock.routingKey = key;
       clock.used = true;
       startTimerIfStopped();
     }
-    if (clock.silentFor(now) >= STALE_NANOS) {
+    if (clock.nanosSinceLastSample(now) >= SYNC_ON_USE_AFTER_NANOS) {
       refresh(clock, now);
     }
     return clock;
@@ -143,7 +143,7 @@ final class ServerClocks {
   private void schedule() {
     Environment.Timer next;
     try {
-      next = environment.schedule(this::tick, PERIOD_NANOS);
+      next = environment.schedule(this::syncClocksInUse, SYNC_PERIOD_NANOS);
     } catch (RejectedExecutionException e) {
       // The environment is closing. That is no reason to fail the caller's operation.
       armed.set(false);
@@ -155,7 +155,7 @@ final class ServerClocks {
     }
   }
 
-  private void tick() {
+  private void syncClocksInUse() {
     if (closed) {
       return;
     }
@@ -165,7 +165,7 @@ final class ServerClocks {
       if (clock.used) {
         any = true;
         clock.used = false;
-        if (clock.silentFor(now) >= PERIOD_NANOS) {
+        if (clock.nanosSinceLastSample(now) >= SYNC_PERIOD_NANOS) {
           refresh(clock, now);
         }
       }
@@ -189,7 +189,7 @@ final class ServerClocks {
     if (closed || now - last < RETRY_NANOS || !clock.lastRequestNanos.compareAndSet(last, now)) {
       return;
     }
-    byte[] key = clock.key;
+    byte[] key = clock.routingKey;
     CompletionStage<Long> reply;
     try {
       reply = transport.timeMicros(key);
@@ -249,13 +249,13 @@ final class ServerClocks {
     final Object server;
     final AtomicReference<@Nullable Sample> sample = new AtomicReference<>();
     final AtomicLong lastRequestNanos;
-    volatile byte[] key;
+    volatile byte[] routingKey;
     volatile boolean used;
     private volatile long receivedNanos;
 
-    ServerClock(Object server, byte[] key, long lastRequestNanos) {
+    ServerClock(Object server, byte[] routingKey, long lastRequestNanos) {
       this.server = server;
-      this.key = key;
+      this.routingKey = routingKey;
       this.lastRequestNanos = new AtomicLong(lastRequestNanos);
     }
 
@@ -264,7 +264,7 @@ final class ServerClocks {
       receivedNanos = newer.receivedNanos;
     }
 
-    long silentFor(long now) {
+    long nanosSinceLastSample(long now) {
       return sample.get() == null ? Long.MAX_VALUE : now - receivedNanos;
     }
   }

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  */
 final class ServerGenerations {
   private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
-  private static final Pattern IDS =
+  private static final Pattern SERVER_ID_FIELDS =
       Pattern.compile("(?m)^(?:run_id|master_replid|process):(?!0+$)\\w+");
   private static final Pattern CLUSTER = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");
 
@@ -51,13 +51,14 @@ final class ServerGenerations {
   CompletionStage<Generation> read(StoreKey key, boolean allShards) {
     byte[] valueKey = form.valueKey(key);
     boolean nodesKnown = knowsNodeOf(valueKey);
-    return info(valueKey, allShards && !nodesKnown)
+    return readInfo(valueKey, allShards && !nodesKnown)
         .thenCompose(
             info -> {
               boolean denied = info.startsWith("process:");
               boolean mayBeSharded = denied || CLUSTER.matcher(info).find();
-              if (!allShards || !mayBeSharded || id(info) == 0) {
-                return completedFuture(new Generation(id(info), nodesKnown || !mayBeSharded));
+              if (!allShards || !mayBeSharded || generationOf(info) == 0) {
+                return completedFuture(
+                    new Generation(generationOf(info), nodesKnown || !mayBeSharded));
               }
               List<Integer> slots = nodesKnown ? oneSlotPerPrimary() : parseFirstSlots(info);
               if (denied && slots.size() < 2) {
@@ -74,7 +75,7 @@ final class ServerGenerations {
   CompletionStage<Boolean> knowsTopology(byte[] key) {
     return knowsNodeOf(key)
         ? completedFuture(true)
-        : info(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
+        : readInfo(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
   }
 
   /**
@@ -112,8 +113,8 @@ final class ServerGenerations {
       byte[] lease = form.leaseKey(tag);
       byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
       replies.add(
-          info(StoreKey.of(prefix, valueKey).bytes(), false)
-              .thenAccept(info -> ids.add(id(info)))
+          readInfo(StoreKey.of(prefix, valueKey).bytes(), false)
+              .thenAccept(info -> ids.add(generationOf(info)))
               .toCompletableFuture());
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
@@ -124,7 +125,7 @@ final class ServerGenerations {
                     : new Generation(ids.stream().mapToLong(id -> id).sum(), true));
   }
 
-  private CompletionStage<String> info(byte[] key, boolean withNodes) {
+  private CompletionStage<String> readInfo(byte[] key, boolean withNodes) {
     return scripts.call(
         SCRIPT,
         "GENERATION",
@@ -139,8 +140,13 @@ final class ServerGenerations {
         });
   }
 
-  private static long id(String info) {
-    String ids = IDS.matcher(info).results().map(id -> id.group()).collect(Collectors.joining());
+  private static long generationOf(String info) {
+    String ids =
+        SERVER_ID_FIELDS
+            .matcher(info)
+            .results()
+            .map(id -> id.group())
+            .collect(Collectors.joining());
     return ids.isEmpty()
         ? 0
         : Long.parseUnsignedLong(ScriptText.sha1(ids.getBytes(US_ASCII)), 0, 16, 16);

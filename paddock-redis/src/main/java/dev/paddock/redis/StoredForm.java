@@ -36,7 +36,8 @@ public final class StoredForm {
       Pattern.compile("pdk:fence:\\{[0-9a-z]+}:(.*)", Pattern.DOTALL);
   private static final Pattern REDLOCK =
       Pattern.compile("pdk:\\{redlock}:(?:l:(.*)|([ce]))", Pattern.DOTALL);
-  private static final Pattern BARRIER = Pattern.compile("pdk:(?:tag|all):(.*)", Pattern.DOTALL);
+  private static final Pattern INVALIDATION_KEY =
+      Pattern.compile("pdk:(?:tag|all):(.*)", Pattern.DOTALL);
   private static final Pattern FILL_LEASE =
       Pattern.compile("pdk:\\{[0-9a-z]+}:(.*)", Pattern.DOTALL);
 
@@ -124,7 +125,7 @@ public final class StoredForm {
     if (matcher.matches()) {
       return new StoredKey(Role.FENCE, matcher.group(1));
     }
-    matcher = BARRIER.matcher(text);
+    matcher = INVALIDATION_KEY.matcher(text);
     if (matcher.matches()) {
       return new StoredKey(Role.BARRIER, matcher.group(1));
     }
@@ -195,7 +196,7 @@ public final class StoredForm {
     }
   }
 
-  private static final Pattern RECORD =
+  private static final Pattern LEASE_RECORD =
       Pattern.compile(
           "([0-9a-f-]{32}) ([0-9a-f]{16}) ([0-9]{10}) ([0-9]{16}) ([0-9]{16}) ([0-9]{16}) ([01])"
               + " ([0-9a-f-]{32})(?: .*)?",
@@ -210,7 +211,7 @@ public final class StoredForm {
    * @return the record, or null if the bytes are malformed, which counts as having no record
    */
   public static @Nullable FillLease fillLease(byte[] record) {
-    Matcher matcher = RECORD.matcher(new String(record, ISO_8859_1));
+    Matcher matcher = LEASE_RECORD.matcher(new String(record, ISO_8859_1));
     if (!matcher.matches()) {
       return null;
     }
@@ -260,8 +261,8 @@ public final class StoredForm {
     for (Script script : Script.values()) {
       all.put(script.name(), script.text().sha1());
     }
-    all.put("KEEP_MARKER", RedisMarkerStore.KEEP.sha1());
-    all.put("READ_MARKER", RedisMarkerStore.READ.sha1());
+    all.put("KEEP_MARKER", RedisMarkerStore.KEEP_SCRIPT.sha1());
+    all.put("READ_MARKER", RedisMarkerStore.READ_SCRIPT.sha1());
     for (LeaseScript script : LeaseScript.values()) {
       all.put(script.name(), script.text().sha1());
     }

@@ -165,7 +165,7 @@ final class CNumbers {
                       + value.typename()
                       + ")");
             }
-            String string = latin1(text(value));
+            String string = latin1(toLuaString(value));
             yield pad(
                 precision >= 0 && precision < string.length()
                     ? string.substring(0, precision)
@@ -179,7 +179,7 @@ final class CNumbers {
   }
 
   /** Implements Lua 5.1's {@code tostring}. */
-  static LuaString text(LuaValue value) {
+  static LuaString toLuaString(LuaValue value) {
     if (value.type() == LuaValue.TNUMBER) {
       return LuaString.valueOf(tostring(value.todouble()));
     }

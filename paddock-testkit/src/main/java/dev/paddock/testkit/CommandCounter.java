@@ -43,8 +43,8 @@ public final class CommandCounter implements AutoCloseable {
 
   // The following fields are guarded by the lock.
   private final Map<String, Long> counts = new TreeMap<>();
-  private long marksSent;
-  private long marksSeen;
+  private long syncEchoesSent;
+  private long syncEchoesSeen;
   private boolean closed;
   private @Nullable IOException failure;
 
@@ -111,7 +111,7 @@ public final class CommandCounter implements AutoCloseable {
     long mine;
     lock.lock();
     try {
-      mine = ++marksSent;
+      mine = ++syncEchoesSent;
     } finally {
       lock.unlock();
     }
@@ -119,7 +119,7 @@ public final class CommandCounter implements AutoCloseable {
     lock.lock();
     try {
       long left = TimeUnit.SECONDS.toNanos(SYNC_TIMEOUT_SECONDS);
-      while (marksSeen < mine) {
+      while (syncEchoesSeen < mine) {
         if (failure != null) {
           throw new IllegalStateException("the MONITOR connection was lost", failure);
         }
@@ -166,7 +166,7 @@ public final class CommandCounter implements AutoCloseable {
       if (client.equals(syncConnection.clientAddress())) {
         String mark = String.valueOf(matcher.group(3));
         if (mark.startsWith("mark-")) {
-          marksSeen = Math.max(marksSeen, Long.parseLong(mark.substring(5)));
+          syncEchoesSeen = Math.max(syncEchoesSeen, Long.parseLong(mark.substring(5)));
           changed.signalAll();
         }
       } else if (!client.equals("lua") && !ignoredClients.contains(client)) {

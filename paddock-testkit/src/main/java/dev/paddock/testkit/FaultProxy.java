@@ -146,12 +146,12 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Resets all open connections (RST). */
   public void reset() {
-    openLinks().forEach(link -> link.end(true));
+    openLinks().forEach(link -> link.closeSockets(true));
   }
 
   /** Closes all open connections gracefully (FIN). Bytes still in the proxy are lost. */
   public void cut() {
-    openLinks().forEach(link -> link.end(false));
+    openLinks().forEach(link -> link.closeSockets(false));
   }
 
   /** Copies the open connections, so that closing them all spares a client that reconnects. */
@@ -186,7 +186,9 @@ public final class FaultProxy implements AutoCloseable {
     faults = new Faults();
     refusing = false;
     old.retired = true;
-    links.stream().filter(link -> link.settings.retired).forEach(link -> link.end(abruptly));
+    links.stream()
+        .filter(link -> link.settings.retired)
+        .forEach(link -> link.closeSockets(abruptly));
   }
 
   /** Returns the number of open client connections. */
@@ -236,11 +238,11 @@ public final class FaultProxy implements AutoCloseable {
     links.add(link);
     // Check after adding the link, so that a concurrent close cannot miss it.
     if (closed || link.settings.retired) {
-      link.end(false);
+      link.closeSockets(false);
       return;
     }
-    link.pump("up", client, server, link.settings.up);
-    link.pump("down", server, client, link.settings.down);
+    link.startForwarding("up", client, server, link.settings.up);
+    link.startForwarding("down", server, client, link.settings.down);
   }
 
   private final class Link {
@@ -253,7 +255,7 @@ public final class FaultProxy implements AutoCloseable {
       this.server = server;
     }
 
-    void pump(String name, Socket from, Socket to, Direction direction) {
+    void startForwarding(String name, Socket from, Socket to, Direction direction) {
       BlockingQueue<Chunk> queue = new LinkedBlockingQueue<>();
       startDaemon(name + "-read", () -> read(from, direction, queue));
       startDaemon(name + "-write", () -> write(to, queue));
@@ -292,15 +294,15 @@ public final class FaultProxy implements AutoCloseable {
         }
       } catch (IOException e) {
         // The peer or this proxy closed the socket.
-        end(false);
+        closeSockets(false);
         return;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      end(false);
+      closeSockets(false);
     }
 
-    void end(boolean abruptly) {
+    void closeSockets(boolean abruptly) {
       links.remove(this);
       for (Socket each : Arrays.asList(client, server)) {
         if (abruptly) {

@@ -65,23 +65,23 @@ public abstract class FillStoreTck {
   /** A duration in milliseconds that outlasts any test. */
   private static final long LONG_MILLIS = 3_600_000;
 
-  private static final long GRACE = 2 * LONG_MILLIS;
-  private static final long MAX_GRACE = 24 * LONG_MILLIS;
+  private static final long GRACE_MILLIS = 2 * LONG_MILLIS;
+  private static final long MAX_GRACE_MILLIS = 24 * LONG_MILLIS;
 
   /** A duration in milliseconds that a test can wait out. */
   private static final long SHORT_MILLIS = 40;
 
-  private static final Duration MORE_THAN_SHORT = Duration.ofMillis(SHORT_MILLIS + 20);
+  private static final Duration PAST_SHORT_EXPIRY = Duration.ofMillis(SHORT_MILLIS + 20);
   private static final long PAUSE_MILLIS = 2_000;
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
-  private static final int MUTATIONS = 250;
+  private static final int RANDOM_HEADER_COUNT = 250;
 
   /** The byte offset of the deadline in a lease record. */
   private static final int DEADLINE_OFFSET = 61;
 
   private static final long SEED = Long.getLong("paddock.tck.seed", 1);
 
-  private final Set<Long> epochs = new HashSet<>();
+  private final Set<Long> seenEpochs = new HashSet<>();
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final StoreKey key = StoreKey.of("tck:cache:key");
   private final List<FillStore> openStores = new ArrayList<>();
@@ -120,7 +120,7 @@ public abstract class FillStoreTck {
                 if (name.toString().startsWith(PADDOCK_KEY_PREFIX)) {
                   assertThat(state.ttlMillis())
                       .as("TTL of %s: %s", name, state)
-                      .isBetween(0L, MAX_GRACE);
+                      .isBetween(0L, MAX_GRACE_MILLIS);
                 }
               });
     } finally {
@@ -152,13 +152,13 @@ public abstract class FillStoreTck {
               random.nextInt(Integer.MAX_VALUE),
               negative ? new byte[0] : randomBytes(random.nextInt(300)));
       assertThat(put(entry)).isEqualTo(PutOutcome.STORED);
-      assertSame(readEntry(), entry);
+      assertEqualEntries(readEntry(), entry);
     }
   }
 
   @Test
   public final void read_emptyPayloadAndNegativeAndMissing_areThreeThings() {
-    put(fresh(new byte[0]));
+    put(freshEntry(new byte[0]));
     assertThat(readEntry().negative()).isFalse();
     assertThat(readEntry().payload()).isEmpty();
     put(new StoredEntry(true, false, farFuture(), 1, 1, 0, 0, 1, new byte[0]));
@@ -173,7 +173,7 @@ public abstract class FillStoreTck {
     for (int i = 0; i < payload.length; i++) {
       payload[i] = (byte) (i ^ (i >> 8));
     }
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     assertThat(fill("a", entry(lease, payload))).isEqualTo(FillOutcome.STORED);
     assertThat(readEntry().payload()).isEqualTo(payload);
     assertThat(requireNonNull(acquire(requestBy("b")).entry()).payload()).isEqualTo(payload);
@@ -182,10 +182,11 @@ public abstract class FillStoreTck {
   @Test
   public final void read_tenYearsToLive_keepsItsTtl() {
     long tenYears = Duration.ofDays(3650).toMillis();
-    assertThat(await(store.put(key, fresh(), tenYears, LONG_MILLIS))).isEqualTo(PutOutcome.STORED);
+    assertThat(await(store.put(key, freshEntry(), tenYears, LONG_MILLIS)))
+        .isEqualTo(PutOutcome.STORED);
     assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
     await(store.invalidate(key, 0));
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     await(store.fill(new FillRequest(key, owner("a"), entry(lease, randomBytes(3)), tenYears)));
     assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
   }
@@ -199,7 +200,7 @@ public abstract class FillStoreTck {
     }
     List<StoredEntry> entries = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      StoredEntry entry = fresh(randomBytes(i));
+      StoredEntry entry = freshEntry(randomBytes(i));
       entries.add(entry);
       if (i % 3 != 0) {
         await(store.put(keys.get(i), entry, LONG_MILLIS, LONG_MILLIS));
@@ -215,7 +216,7 @@ public abstract class FillStoreTck {
       } else if (i % 3 == 0) {
         assertThat(reply).as("key %s", i).isEqualTo(ReadReply.MISSING);
       } else {
-        assertSame(((ReadReply.Found) reply).entry(), entries.get(i));
+        assertEqualEntries(((ReadReply.Found) reply).entry(), entries.get(i));
       }
     }
   }
@@ -223,7 +224,7 @@ public abstract class FillStoreTck {
   @Test
   public final void readAll_keyOfAnotherType_isNoValueAndNoErrorForTheOthers() {
     StoreKey other = StoreKey.of("tck:cache:{key}:other");
-    put(fresh(randomBytes(3)));
+    put(freshEntry(randomBytes(3)));
     harness.console().command("RPUSH", other.bytes(), "a list");
     List<CompletionStage<ReadReply>> replies = store.readAll(List.of(other, key));
     assertThat(await(replies.get(0))).isNotInstanceOf(ReadReply.Found.class);
@@ -232,7 +233,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void readAll_oneKeyOrNone_isAsGood() {
-    put(fresh(randomBytes(3)));
+    put(freshEntry(randomBytes(3)));
     assertThat(store.readAll(List.of())).isEmpty();
     assertThat(await(store.readAll(List.of(key)).get(0))).isInstanceOf(ReadReply.Found.class);
   }
@@ -241,7 +242,7 @@ public abstract class FillStoreTck {
 
   private void assertNewEpoch(AcquireReply reply) {
     assertThat(reply.epoch()).isNotEqualTo(StoredEntry.NO_EPOCH);
-    assertThat(epochs.add(reply.epoch())).as("another epoch than before").isTrue();
+    assertThat(seenEpochs.add(reply.epoch())).as("another epoch than before").isTrue();
   }
 
   @Test
@@ -253,7 +254,7 @@ public abstract class FillStoreTck {
     assertThat(reply.seq()).isEqualTo(1);
     assertThat(reply.entry()).isNull();
     assertThat(reply.unreadable()).isFalse();
-    assertThat(leaseTtl()).isBetween(GRACE - LONG_MILLIS, GRACE);
+    assertThat(leaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
   }
 
   @Test
@@ -270,21 +271,21 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_freshValue_isAHitWithoutALease() {
-    put(fresh());
+    put(freshEntry());
     AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.HIT);
-    assertSame(requireNonNull(reply.entry()), readEntry());
+    assertEqualEntries(requireNonNull(reply.entry()), readEntry());
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void acquire_staleValue_isGrantedAndTheValueComesAlong() {
-    put(stale());
+    put(staleEntry());
     AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(reply.granted()).isTrue();
     assertThat(reply.seq()).isEqualTo(1);
-    assertSame(requireNonNull(reply.entry()), readEntry());
+    assertEqualEntries(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
@@ -302,7 +303,7 @@ public abstract class FillStoreTck {
             randomBytes(3)));
     Status status = Status.HIT;
     for (int i = 0; i < 1000 && status == Status.HIT; i++) {
-      harness.passTime(MORE_THAN_SHORT);
+      harness.passTime(PAST_SHORT_EXPIRY);
       status = acquire(requestBy("a")).status();
     }
     assertThat(status).isEqualTo(Status.STALE_GRANTED);
@@ -310,7 +311,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_leaseOfAnother_isToldToWaitNoLongerThanItLasts() {
-    grant("a");
+    acquireGranted("a");
     AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.WAIT);
     assertThat(reply.granted()).isFalse();
@@ -320,12 +321,12 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_leaseOfAnotherAndStaleValue_getsTheStaleValue() {
-    put(stale());
+    put(staleEntry());
     acquire(requestBy("a"));
     AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.STALE);
     assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
-    assertSame(requireNonNull(reply.entry()), readEntry());
+    assertEqualEntries(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
@@ -336,7 +337,7 @@ public abstract class FillStoreTck {
     assertThat(acquire(requestBy("b").epoch(8)).status()).isEqualTo(Status.COOLDOWN);
     assertThat(acquire(requestBy("b").epoch(8)).epoch()).isEqualTo(lease.epoch());
     await(store.invalidate(key, 0));
-    put(stale());
+    put(staleEntry());
     AcquireReply staleGranted = acquire(requestBy("c").epoch(9));
     AcquireReply withStale = acquire(requestBy("d").epoch(8));
     assertThat(withStale.status()).isEqualTo(Status.STALE);
@@ -345,21 +346,21 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_valueSeenThatIsToBeReplaced_isGrantedOnceAndFreshForTheOthers() {
-    put(fresh());
+    put(freshEntry());
     StoredEntry seen = readEntry();
     AcquireReply first = acquire(requestBy("a").mode(Mode.REPLACE_STALE, seen));
     assertThat(first.status()).isEqualTo(Status.STALE_GRANTED);
-    assertSame(requireNonNull(first.entry()), seen);
+    assertEqualEntries(requireNonNull(first.entry()), seen);
     AcquireReply second = acquire(requestBy("b").mode(Mode.REPLACE_STALE, seen));
     assertThat(second.status()).isEqualTo(Status.FRESH);
     assertThat(second.leftMillis()).isBetween(1L, LONG_MILLIS);
-    assertSame(requireNonNull(second.entry()), seen);
+    assertEqualEntries(requireNonNull(second.entry()), seen);
     assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.HIT);
   }
 
   @Test
   public final void acquire_valueSeenThatWasReplacedMeanwhile_isAHit() {
-    put(fresh());
+    put(freshEntry());
     StoredEntry seen = readEntry();
     put(
         new StoredEntry(
@@ -372,7 +373,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_valueSeenThatIsBroken_countsAsMissing() {
-    put(fresh());
+    put(freshEntry());
     StoredEntry seen = readEntry();
     AcquireReply first = acquire(requestBy("a").mode(Mode.REPLACE_BROKEN, seen));
     assertThat(first.status()).isEqualTo(Status.GRANTED);
@@ -387,7 +388,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_forced_isGrantedWhateverIsFresh() {
-    put(fresh());
+    put(freshEntry());
     AcquireReply reply = acquire(requestBy("a").mode(Mode.FORCED, null));
     assertThat(reply.status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(requireNonNull(reply.entry()).payload()).isNotEmpty();
@@ -396,7 +397,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_hitForTheHolder_freesItsLease() {
-    put(fresh());
+    put(freshEntry());
     acquire(requestBy("a").mode(Mode.FORCED, null));
     assertThat(leaseKey()).isNotNull();
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HIT);
@@ -407,7 +408,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_sameOwnerAgain_isRecognisedAsAReplay() {
-    AcquireReply first = grant("a");
+    AcquireReply first = acquireGranted("a");
     AcquireReply again = acquire(requestBy("a").epoch(99));
     assertThat(again.status()).isEqualTo(Status.MINE);
     assertThat(again.granted()).isTrue();
@@ -436,44 +437,44 @@ public abstract class FillStoreTck {
     AcquireBuilder asked = requestBy("a").mode(Mode.FORCED, null);
     AcquireReply lease = acquire(asked);
     StoredEntry entry = entry(lease, randomBytes(9));
-    StoredEntry newer = fresh();
+    StoredEntry newer = freshEntry();
     put(newer);
     assertThat(acquire(asked).status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.INVALIDATED);
-    assertSame(readEntry(), newer);
+    assertEqualEntries(readEntry(), newer);
   }
 
   @Test
   public final void acquire_replayAfterTheDegradedLoad_keepsItsOwnSeq() {
-    AcquireReply first = grant("a");
+    AcquireReply first = acquireGranted("a");
     assertThat(acquire(requestBy("b").degraded()).seq()).isEqualTo(2);
     assertThat(acquire(requestBy("a")).seq()).isEqualTo(first.seq());
   }
 
   @Test
   public final void acquire_replayWithShorterLease_shortensNothing() {
-    grant("a");
+    acquireGranted("a");
     acquire(requestBy("a").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
     assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
-    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG_MILLIS);
+    assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
   }
 
   @Test
   public final void acquire_leaseRanOut_isGrantedInTheSameEpochWithTheNextSeq() {
-    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
-    AcquireReply second = acquire(requestBy("b").lease(SHORT_MILLIS, GRACE).epoch(99));
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
+    AcquireReply second = acquire(requestBy("b").lease(SHORT_MILLIS, GRACE_MILLIS).epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(2);
-    harness.passTime(MORE_THAN_SHORT);
-    assertThat(grant("c").seq()).isEqualTo(3);
+    harness.passTime(PAST_SHORT_EXPIRY);
+    assertThat(acquireGranted("c").seq()).isEqualTo(3);
   }
 
   @Test
   public final void acquire_graceRanOut_beginsANewEpoch() {
     assertNewEpoch(acquire(requestBy("a").epoch(1).lease(SHORT_MILLIS, SHORT_MILLIS + 10)));
-    harness.passTime(MORE_THAN_SHORT);
+    harness.passTime(PAST_SHORT_EXPIRY);
     AcquireReply second = acquire(requestBy("b").epoch(2));
     assertNewEpoch(second);
     assertThat(second.seq()).isEqualTo(1);
@@ -481,10 +482,10 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_graceOfANewGrant_shortensNothing() {
-    acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
+    acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
     acquire(requestBy("b").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
-    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG_MILLIS);
+    assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
   }
 
   @Test
@@ -501,12 +502,13 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_clockThatSteppedBack_endsTheLease() {
-    AcquireReply first = grant("a");
+    AcquireReply first = acquireGranted("a");
     // Simulate a backward clock jump: the deadline is more than one lease time away.
     long now = store.nowMillis(key);
     harness
         .console()
-        .command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(now + 3 * LONG_MILLIS, 16));
+        .command(
+            "SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, zeroPadded(now + 3 * LONG_MILLIS, 16));
     AcquireReply second = acquire(requestBy("b"));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -515,13 +517,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_leaseLongerThanTheAskers_isLiveAllTheSame() {
-    grant("a");
-    assertThat(acquire(requestBy("b").lease(SHORT_MILLIS, GRACE)).status()).isEqualTo(Status.WAIT);
+    acquireGranted("a");
+    assertThat(acquire(requestBy("b").lease(SHORT_MILLIS, GRACE_MILLIS)).status())
+        .isEqualTo(Status.WAIT);
   }
 
   @Test
   public final void acquire_afterItsTime_doesNothing() {
-    grant("warm-up");
+    acquireGranted("warm-up");
     await(store.invalidate(key, 0));
     harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
     AcquireReply reply = acquire(requestBy("a").validFor(20));
@@ -534,7 +537,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_oncePerLease_othersGoOnWaiting() {
-    AcquireReply holder = grant("a");
+    AcquireReply holder = acquireGranted("a");
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
     assertThat(degraded.granted()).isFalse();
@@ -548,11 +551,11 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_nextLease_allowsTheNextOne() {
-    grant("a");
+    acquireGranted("a");
     assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.DEGRADED);
     long past = store.nowMillis(key) - LONG_MILLIS;
-    harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(past, 16));
-    AcquireReply next = grant("c");
+    harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, zeroPadded(past, 16));
+    AcquireReply next = acquireGranted("c");
     AcquireReply degraded = acquire(requestBy("d").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
     assertThat(degraded.seq()).isEqualTo(next.seq() + 1);
@@ -565,14 +568,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_duringTheCoolDown_isNoWayAroundIt() {
-    grant("a");
+    acquireGranted("a");
     assertThat(release("a", LONG_MILLIS)).isTrue();
     assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.COOLDOWN);
   }
 
   @Test
   public final void degraded_fill_isStoredAndLeavesTheHolderAlone() {
-    AcquireReply holder = grant("a");
+    AcquireReply holder = acquireGranted("a");
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(fill("b", entry(degraded, randomBytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(6);
@@ -586,27 +589,27 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_underItsLease_storesAndFreesIt() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
     assertThat(ttl(key)).isBetween(1L, LONG_MILLIS);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void fill_replayed_isStoredOnce() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void fill_replayedAfterAnInvalidate_storesNothing() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     await(store.invalidate(key, 0));
@@ -616,46 +619,46 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_replayedAfterTheNextFill_changesNothing() {
-    StoredEntry first = entry(grant("a"), randomBytes(9));
+    StoredEntry first = entry(acquireGranted("a"), randomBytes(9));
     fill("a", first);
     AcquireReply lease = acquire(requestBy("b").mode(Mode.FORCED, null).epoch(5));
     StoredEntry second = entry(lease, randomBytes(8));
     assertThat(fill("a", first)).isEqualTo(FillOutcome.STORED);
-    assertSame(readEntry(), first);
+    assertEqualEntries(readEntry(), first);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
     assertThat(fill("b", second)).isEqualTo(FillOutcome.STORED);
     assertThat(fill("a", first)).isEqualTo(FillOutcome.INVALIDATED);
-    assertSame(readEntry(), second);
+    assertEqualEntries(readEntry(), second);
   }
 
   @Test
   public final void fill_laterThanItsLease_isStored() {
-    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
     StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void fill_lateWithANewerOwner_isStoredAndLeavesThatAlone() {
-    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
-    AcquireReply second = grant("b");
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
+    AcquireReply second = acquireGranted("b");
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
     StoredEntry newer = entry(second, randomBytes(8));
     assertThat(fill("b", newer)).isEqualTo(FillOutcome.STORED);
-    assertSame(readEntry(), newer);
+    assertEqualEntries(readEntry(), newer);
   }
 
   @Test
   public final void fill_lateReplayed_isRecognised() {
-    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
-    grant("b");
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
+    acquireGranted("b");
     StoredEntry late = entry(first, randomBytes(9));
     fill("a", late);
     assertThat(fill("a", late)).isEqualTo(FillOutcome.STORED);
@@ -664,26 +667,26 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_afterItsRelease_isStoredLateWithoutANewerOwner() {
-    AcquireReply lease = grant("a");
-    assertThat(await(store.releaseEarly(key, owner("a"), GRACE))).isTrue();
+    AcquireReply lease = acquireGranted("a");
+    assertThat(await(store.releaseEarly(key, owner("a"), GRACE_MILLIS))).isTrue();
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
   }
 
   @Test
   public final void fill_lowerSeqThanStored_isSuperseded() {
-    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
-    AcquireReply second = grant("b");
+    AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
+    AcquireReply second = acquireGranted("b");
     StoredEntry newer = entry(second, randomBytes(8));
     fill("b", newer);
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.SUPERSEDED);
-    assertSame(readEntry(), newer);
+    assertEqualEntries(readEntry(), newer);
   }
 
   @Test
   public final void fill_afterAnInvalidate_storesNothing() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     await(store.invalidate(key, 0));
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -704,7 +707,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_afterAnExpire_storesNothing() {
-    put(fresh());
+    put(freshEntry());
     AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
     await(store.expire(key, 0));
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
@@ -714,14 +717,14 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_afterTheGrace_storesNothing() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, SHORT_MILLIS + 10));
-    harness.passTime(MORE_THAN_SHORT);
+    harness.passTime(PAST_SHORT_EXPIRY);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
   }
 
   @Test
   public final void fill_underAForeignOwner_neverFreesTheLease() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     fill("somebody else", entry(lease, randomBytes(9)));
     assertThat(leaseOwner()).isEqualTo(owner("a"));
   }
@@ -730,29 +733,29 @@ public abstract class FillStoreTck {
 
   @Test
   public final void put_value_isStoredWithItsTtl() {
-    StoredEntry entry = fresh();
+    StoredEntry entry = freshEntry();
     assertThat(put(entry)).isEqualTo(PutOutcome.STORED);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
     assertThat(ttl(key)).isBetween(1L, LONG_MILLIS);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void put_loadInFlight_isBeaten() {
-    AcquireReply lease = grant("a");
-    StoredEntry entry = fresh();
+    AcquireReply lease = acquireGranted("a");
+    StoredEntry entry = freshEntry();
     put(entry);
     assertThat(leaseKey()).isNull();
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
   }
 
   @Test
   public final void put_holdOff_stays() {
     await(store.invalidate(key, LONG_MILLIS));
-    StoredEntry entry = fresh();
+    StoredEntry entry = freshEntry();
     put(entry);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
     AcquireReply reply = acquire(requestBy("a").mode(Mode.FORCED, null));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
     assertThat(reply.leftMillis()).isBetween(LONG_MILLIS / 2, LONG_MILLIS);
@@ -760,19 +763,19 @@ public abstract class FillStoreTck {
 
   @Test
   public final void put_afterItsTime_doesNothing() {
-    StoredEntry entry = fresh();
+    StoredEntry entry = freshEntry();
     put(entry);
     harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
-    assertThat(await(store.put(key, fresh(randomBytes(30)), LONG_MILLIS, 20)))
+    assertThat(await(store.put(key, freshEntry(randomBytes(30)), LONG_MILLIS, 20)))
         .isEqualTo(PutOutcome.TOO_LATE);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
   }
 
   // INVALIDATE and EXPIRE
 
   @Test
   public final void invalidate_value_isGoneAndNothingIsLeft() {
-    put(fresh());
+    put(freshEntry());
     await(store.invalidate(key, 0));
     assertThat(harness.console().snapshot()).isEmpty();
     await(store.invalidate(key, 0));
@@ -791,7 +794,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void invalidate_withHoldOff_nobodyMayStoreUntilItIsOver() {
-    put(fresh());
+    put(freshEntry());
     await(store.invalidate(key, LONG_MILLIS));
     AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
@@ -805,7 +808,7 @@ public abstract class FillStoreTck {
   @Test
   public final void invalidate_holdOffThatIsOver_letsTheNextOneLoad() {
     await(store.invalidate(key, SHORT_MILLIS));
-    harness.passTime(MORE_THAN_SHORT);
+    harness.passTime(PAST_SHORT_EXPIRY);
     assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.GRANTED);
   }
 
@@ -844,7 +847,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void expire_filledValue_losesItsEpoch() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     await(store.expire(key, 0));
@@ -856,14 +859,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void expire_staleValue_isNotMadeFresher() {
-    put(stale());
+    put(staleEntry());
     await(store.expire(key, 0));
-    assertThat(readEntry().softExpiryMillis()).isEqualTo(stale().softExpiryMillis());
+    assertThat(readEntry().softExpiryMillis()).isEqualTo(staleEntry().softExpiryMillis());
   }
 
   @Test
   public final void expire_nothingStored_endsTheLeaseAllTheSame() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     await(store.expire(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
@@ -872,7 +875,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void expire_withHoldOff_servesTheStaleValue() {
-    put(fresh());
+    put(freshEntry());
     await(store.expire(key, LONG_MILLIS));
     AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
@@ -884,8 +887,8 @@ public abstract class FillStoreTck {
   @Test
   public final void extend_ownLease_lastsItsFullLengthFromNow() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, 2 * LONG_MILLIS));
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
-    harness.passTime(MORE_THAN_SHORT);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
+    harness.passTime(PAST_SHORT_EXPIRY);
     AcquireReply other = acquire(requestBy("b"));
     assertThat(other.status()).isEqualTo(Status.WAIT);
     assertThat(other.leftMillis()).isBetween(LONG_MILLIS / 2, LONG_MILLIS);
@@ -894,57 +897,57 @@ public abstract class FillStoreTck {
 
   @Test
   public final void extend_ownLeaseThatRanOut_isLiveAgain() {
-    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
   }
 
   @Test
   public final void extend_shorter_shortensNeitherLeaseNorRecord() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     assertThat(extend("a", lease, SHORT_MILLIS, 2 * SHORT_MILLIS))
         .isEqualTo(ExtendOutcome.EXTENDED);
-    assertThat(leaseTtl()).isGreaterThan(GRACE - LONG_MILLIS);
-    harness.passTime(MORE_THAN_SHORT);
+    assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
+    harness.passTime(PAST_SHORT_EXPIRY);
     assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
   }
 
   @Test
   public final void extend_leaseOfANewerOwner_isLost() {
-    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE));
-    harness.passTime(MORE_THAN_SHORT);
-    grant("b");
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.LOST);
+    AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
+    harness.passTime(PAST_SHORT_EXPIRY);
+    acquireGranted("b");
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
   }
 
   @Test
   public final void extend_releasedLease_isLost() {
-    AcquireReply lease = grant("a");
-    await(store.releaseEarly(key, owner("a"), GRACE));
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.LOST);
+    AcquireReply lease = acquireGranted("a");
+    await(store.releaseEarly(key, owner("a"), GRACE_MILLIS));
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
   }
 
   @Test
   public final void extend_leaseThatIsGone_isInvalidatedAndNeverRecreated() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     await(store.invalidate(key, 0));
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(harness.console().snapshot()).isEmpty();
 
-    AcquireReply second = grant("b");
+    AcquireReply second = acquireGranted("b");
     fill("b", entry(second, randomBytes(9)));
-    assertThat(extend("b", second, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    assertThat(extend("b", second, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(leaseKey()).isNull();
   }
 
   @Test
   public final void extend_afterAnInvalidateWithHoldOff_isInvalidated() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     await(store.invalidate(key, LONG_MILLIS));
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HOLDOFF);
   }
 
@@ -953,7 +956,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(requestBy("a").epoch(1));
     await(store.invalidate(key, 0));
     acquire(requestBy("b").epoch(2));
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.INVALIDATED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
   }
 
@@ -961,10 +964,10 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_ownLease_isFreeAtOnceWithEpochAndSeqKept() {
-    AcquireReply first = grant("a");
+    AcquireReply first = acquireGranted("a");
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
     assertThat(release("a", 0)).isTrue();
-    assertThat(leaseTtl()).isBetween(GRACE - LONG_MILLIS, GRACE);
+    assertThat(leaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
     AcquireReply second = acquire(requestBy("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -973,26 +976,26 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_firstGrantWithoutAWaiter_isFreeAtOnce() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     assertThat(release("a", 0)).isTrue();
     // A store may keep the released lease's record (LOST) or delete it (INVALIDATED).
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE))
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS))
         .isIn(ExtendOutcome.LOST, ExtendOutcome.INVALIDATED);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
   }
 
   @Test
   public final void release_secondGrant_letsTheFirstLoadFill() {
-    AcquireReply first = grant("a", SHORT_MILLIS, GRACE);
-    harness.passTime(MORE_THAN_SHORT);
-    grant("b");
+    AcquireReply first = acquireGranted("a", SHORT_MILLIS, GRACE_MILLIS);
+    harness.passTime(PAST_SHORT_EXPIRY);
+    acquireGranted("b");
     assertThat(release("b", 0)).isTrue();
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
   }
 
   @Test
   public final void release_besideADegradedLoad_letsThatLoadFill() {
-    grant("a");
+    acquireGranted("a");
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(release("a", 0)).isTrue();
     assertThat(fill("b", entry(degraded, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
@@ -1000,24 +1003,24 @@ public abstract class FillStoreTck {
 
   @Test
   public final void releaseEarly_leaseOfAnother_isLeftAlone() {
-    grant("a");
-    assertThat(await(store.releaseEarly(key, owner("b"), GRACE))).isFalse();
+    acquireGranted("a");
+    assertThat(await(store.releaseEarly(key, owner("b"), GRACE_MILLIS))).isFalse();
     assertThat(leaseOwner()).isEqualTo(owner("a"));
   }
 
   @Test
   public final void release_again_isNotTheOwnersAnyMore() {
-    grant("a");
+    acquireGranted("a");
     release("a", 0);
     assertThat(release("a", 0)).isFalse();
-    grant("b");
+    acquireGranted("b");
     assertThat(release("a", 0)).isFalse();
     assertThat(leaseOwner()).isEqualTo(owner("b"));
   }
 
   @Test
   public final void release_leaseOfAnother_isLeftAlone() {
-    grant("a");
+    acquireGranted("a");
     assertThat(release("b", LONG_MILLIS)).isFalse();
     assertThat(leaseOwner()).isEqualTo(owner("a"));
     assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.WAIT);
@@ -1031,7 +1034,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_withCoolDown_holdsBackTheNextOne() {
-    grant("a");
+    acquireGranted("a");
     assertThat(release("a", LONG_MILLIS)).isTrue();
     AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.COOLDOWN);
@@ -1041,20 +1044,20 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_withCoolDownAndStaleValue_holdsBackAndTellsTheValue() {
-    put(stale());
+    put(staleEntry());
     acquire(requestBy("a"));
     release("a", LONG_MILLIS);
     AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.COOLDOWN);
     assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
-    assertSame(requireNonNull(reply.entry()), readEntry());
+    assertEqualEntries(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
   public final void release_coolDownThatIsOver_grantsInTheSameEpochWithTheNextSeq() {
-    AcquireReply first = grant("a");
+    AcquireReply first = acquireGranted("a");
     release("a", SHORT_MILLIS);
-    harness.passTime(MORE_THAN_SHORT);
+    harness.passTime(PAST_SHORT_EXPIRY);
     AcquireReply second = acquire(requestBy("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -1063,7 +1066,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_coolDownLongerThanTheGrace_keepsTheRecordAsLong() {
-    grant("a", SHORT_MILLIS, LONG_MILLIS);
+    acquireGranted("a", SHORT_MILLIS, LONG_MILLIS);
     assertThat(await(store.release(key, owner("a"), 4 * LONG_MILLIS, LONG_MILLIS))).isTrue();
     assertThat(leaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
   }
@@ -1072,71 +1075,71 @@ public abstract class FillStoreTck {
 
   @Test
   public final void outOfMemory_fill_isRefusedAndTheLeaseCanBeReleased() {
-    AcquireReply lease = grant("a");
-    outOfMemory(true);
+    AcquireReply lease = acquireGranted("a");
+    setOutOfMemory(true);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.REFUSED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(release("a", LONG_MILLIS)).isTrue();
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.COOLDOWN);
   }
 
   @Test
   public final void outOfMemory_acquire_isNoLeaseWithTheStaleValue() {
-    put(stale());
-    outOfMemory(true);
+    put(staleEntry());
+    setOutOfMemory(true);
     AcquireReply reply = acquire(requestBy("a"));
     assertThat(reply.status()).isEqualTo(Status.NO_LEASE);
     assertThat(reply.granted()).isFalse();
-    assertSame(requireNonNull(reply.entry()), readEntry());
+    assertEqualEntries(requireNonNull(reply.entry()), readEntry());
     assertThat(leaseKey()).isNull();
-    outOfMemory(false);
+    setOutOfMemory(false);
     assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.STALE_GRANTED);
   }
 
   @Test
   public final void outOfMemory_knownStates_areStillTold() {
-    grant("a");
+    acquireGranted("a");
     StoreKey other = StoreKey.of("tck:cache:other");
-    await(store.put(other, fresh(), LONG_MILLIS, LONG_MILLIS));
-    outOfMemory(true);
+    await(store.put(other, freshEntry(), LONG_MILLIS, LONG_MILLIS));
+    setOutOfMemory(true);
     assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.MINE);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
     assertThat(acquire(requestBy("c").degraded()).status()).isIn(Status.WAIT, Status.DEGRADED);
-    assertThat(await(store.acquire(requestBy("d").on(other).build())).status())
+    assertThat(await(store.acquire(requestBy("d").forKey(other).build())).status())
         .isEqualTo(Status.HIT);
     assertThat(await(store.read(other))).isInstanceOf(ReadReply.Found.class);
   }
 
   @Test
   public final void outOfMemory_put_isRefusedAndChangesNothing() {
-    StoredEntry entry = fresh();
+    StoredEntry entry = freshEntry();
     put(entry);
     AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
-    outOfMemory(true);
-    assertThat(await(store.put(key, fresh(randomBytes(30)), LONG_MILLIS, LONG_MILLIS)))
+    setOutOfMemory(true);
+    assertThat(await(store.put(key, freshEntry(randomBytes(30)), LONG_MILLIS, LONG_MILLIS)))
         .isEqualTo(PutOutcome.REFUSED);
-    assertSame(readEntry(), entry);
-    outOfMemory(false);
+    assertEqualEntries(readEntry(), entry);
+    setOutOfMemory(false);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED);
   }
 
   @Test
   public final void outOfMemory_invalidateAndExpire_areNeverRefused() {
     StoreKey other = StoreKey.of("tck:cache:other");
-    put(fresh());
-    await(store.put(other, fresh(), LONG_MILLIS, LONG_MILLIS));
+    put(freshEntry());
+    await(store.put(other, freshEntry(), LONG_MILLIS, LONG_MILLIS));
     AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
-    outOfMemory(true);
+    setOutOfMemory(true);
     await(store.invalidate(key, LONG_MILLIS));
     await(store.expire(other, LONG_MILLIS));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HOLDOFF);
-    assertThat(await(store.acquire(requestBy("b").on(other).build())).status())
+    assertThat(await(store.acquire(requestBy("b").forKey(other).build())).status())
         .isEqualTo(Status.HOLDOFF);
     assertThat(((ReadReply.Found) await(store.read(other))).entry().softExpiryMillis())
         .isLessThan(farFuture());
-    outOfMemory(false);
+    setOutOfMemory(false);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
   }
 
@@ -1145,24 +1148,24 @@ public abstract class FillStoreTck {
   @Test
   public final void readOnlyReplica_writes_failAsNotHappenedAndReadsGoOn() {
     assumeTrue(harness.hasReplicaOf(), "no server here can be made a replica");
-    StoredEntry entry = fresh();
+    StoredEntry entry = freshEntry();
     put(entry);
     AcquireReply lease = acquire(requestBy("a").mode(Mode.FORCED, null));
     harness.console().command("REPLICAOF", "127.0.0.1", "1");
     try {
-      assertSame(readEntry(), entry);
+      assertEqualEntries(readEntry(), entry);
       assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HIT);
       assertRejected(
           () ->
               store.fill(
                   new FillRequest(key, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
-      assertRejected(() -> store.put(key, fresh(), LONG_MILLIS, LONG_MILLIS));
+      assertRejected(() -> store.put(key, freshEntry(), LONG_MILLIS, LONG_MILLIS));
       assertRejected(() -> store.invalidate(key, 0));
       assertRejected(() -> store.expire(key, 0));
-      assertRejected(() -> store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE));
-      assertRejected(() -> store.release(key, owner("a"), 0, GRACE));
-      assertRejected(() -> store.acquire(requestBy("c").on(StoreKey.of("tck:none")).build()));
-      assertSame(readEntry(), entry);
+      assertRejected(() -> store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS));
+      assertRejected(() -> store.release(key, owner("a"), 0, GRACE_MILLIS));
+      assertRejected(() -> store.acquire(requestBy("c").forKey(StoreKey.of("tck:none")).build()));
+      assertEqualEntries(readEntry(), entry);
     } finally {
       harness.console().command("REPLICAOF", "NO", "ONE");
     }
@@ -1188,10 +1191,10 @@ public abstract class FillStoreTck {
     foreign.add("{\"json\": true}".getBytes(UTF_8));
     foreign.add(new byte[99]);
     foreign.add(randomBytes(500));
-    byte[] otherVersion = storedBytes(fresh());
+    byte[] otherVersion = storedBytes(freshEntry());
     otherVersion[3] = '2';
     foreign.add(otherVersion);
-    foreign.add(Arrays.copyOf(storedBytes(fresh()), 98));
+    foreign.add(Arrays.copyOf(storedBytes(freshEntry()), 98));
     for (byte[] each : foreign) {
       harness.console().command("SET", key.bytes(), each, "PX", LONG_MILLIS);
       assertUnreadableAndReplaceable();
@@ -1208,7 +1211,7 @@ public abstract class FillStoreTck {
       each.accept(key.bytes());
       assertUnreadableAndReplaceable();
       each.accept(key.bytes());
-      assertThat(put(fresh())).isEqualTo(PutOutcome.STORED);
+      assertThat(put(freshEntry())).isEqualTo(PutOutcome.STORED);
       await(store.invalidate(key, 0));
       each.accept(key.bytes());
       await(store.expire(key, 0));
@@ -1228,7 +1231,7 @@ public abstract class FillStoreTck {
     assertThat(acquire(requestBy("b")).unreadable()).isTrue();
     StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(readEntry(), entry);
+    assertEqualEntries(readEntry(), entry);
     await(store.invalidate(key, 0));
   }
 
@@ -1243,7 +1246,7 @@ public abstract class FillStoreTck {
     AcquireReply first = acquire(requestBy("b").epoch(3));
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertNewEpoch(first);
-    assertThat(leaseTtl()).isBetween(1L, GRACE);
+    assertThat(leaseTtl()).isBetween(1L, GRACE_MILLIS);
     await(store.invalidate(key, 0));
 
     for (String malformed :
@@ -1253,7 +1256,7 @@ public abstract class FillStoreTck {
       assertThat(second.status()).isEqualTo(Status.GRANTED);
       assertNewEpoch(second);
       assertThat(second.seq()).isEqualTo(1);
-      assertThat(leaseTtl()).isBetween(1L, GRACE);
+      assertThat(leaseTtl()).isBetween(1L, GRACE_MILLIS);
       await(store.invalidate(key, 0));
     }
   }
@@ -1281,7 +1284,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(requestBy("a"));
     harness.console().command("APPEND", requireLeaseKey(), " more");
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
-    assertThat(await(store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE)))
+    assertThat(await(store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS)))
         .isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(leaseRecord()).endsWith(" more");
     assertThat(fill("a", entry(lease, randomBytes(3)))).isEqualTo(FillOutcome.STORED);
@@ -1289,15 +1292,15 @@ public abstract class FillStoreTck {
 
   @Test
   public final void headerMutations_anyBytes_areJudgedAlikeByScriptsAndReader() {
-    byte[] valid = storedBytes(fresh());
-    for (int i = 0; i < MUTATIONS; i++) {
+    byte[] valid = storedBytes(freshEntry());
+    for (int i = 0; i < RANDOM_HEADER_COUNT; i++) {
       assertParsedAlike(mutate(valid));
     }
   }
 
   @Test
   public final void headerMutations_eachByte_isJudgedAlikeByScriptsAndReader() {
-    byte[] valid = storedBytes(fresh());
+    byte[] valid = storedBytes(freshEntry());
     for (int at = 0; at < 99; at++) {
       for (byte each : "09aFgNC-T .".getBytes(UTF_8)) {
         byte[] mutated = valid.clone();
@@ -1315,7 +1318,7 @@ public abstract class FillStoreTck {
     AcquireReply byScript = acquire(requestBy("a"));
     if (byReader instanceof ReadReply.Found found) {
       assertThat(byScript.unreadable()).as(described).isFalse();
-      assertSame(requireNonNull(byScript.entry(), described), found.entry());
+      assertEqualEntries(requireNonNull(byScript.entry(), described), found.entry());
       assertThat(byScript.status()).as(described).isIn(Status.HIT, Status.STALE_GRANTED);
     } else {
       assertThat(byScript.unreadable()).as(described).isTrue();
@@ -1343,7 +1346,7 @@ public abstract class FillStoreTck {
     if (kind == 1) {
       // Change the header's length field, to values that are too short, valid, or beyond the end of
       // the value.
-      byte[] length = digits(95 + random.nextInt(20), 4);
+      byte[] length = zeroPadded(95 + random.nextInt(20), 4);
       System.arraycopy(length, 0, mutated, 5, length.length);
       return mutated;
     }
@@ -1397,7 +1400,7 @@ public abstract class FillStoreTck {
     for (byte[] name : names) {
       StoreKey each = StoreKey.of(name);
       String described = "seed " + SEED + ", key " + each;
-      AcquireReply lease = await(store.acquire(requestBy("a").on(each).build()));
+      AcquireReply lease = await(store.acquire(requestBy("a").forKey(each).build()));
       assertThat(lease.status()).as(described).isEqualTo(Status.GRANTED);
       StoreKey record = leaseKey(each);
       assertThat(record).as(described).isNotNull();
@@ -1408,7 +1411,7 @@ public abstract class FillStoreTck {
       assertThat(await(store.fill(new FillRequest(each, owner("a"), entry, LONG_MILLIS))))
           .as(described)
           .isEqualTo(FillOutcome.STORED);
-      assertSame(((ReadReply.Found) await(store.read(each))).entry(), entry);
+      assertEqualEntries(((ReadReply.Found) await(store.read(each))).entry(), entry);
       await(store.invalidate(each, 0));
       assertThat(await(store.read(each))).as(described).isEqualTo(ReadReply.MISSING);
     }
@@ -1417,11 +1420,11 @@ public abstract class FillStoreTck {
 
   @Test
   public final void keys_different_neverShareALease() {
-    assertThat(await(store.acquire(requestBy("a").on(StoreKey.of("c:1")).build())).granted())
+    assertThat(await(store.acquire(requestBy("a").forKey(StoreKey.of("c:1")).build())).granted())
         .isTrue();
-    assertThat(await(store.acquire(requestBy("b").on(StoreKey.of("c:2")).build())).granted())
+    assertThat(await(store.acquire(requestBy("b").forKey(StoreKey.of("c:2")).build())).granted())
         .isTrue();
-    assertThat(await(store.acquire(requestBy("c").on(StoreKey.of("c:")).build())).granted())
+    assertThat(await(store.acquire(requestBy("c").forKey(StoreKey.of("c:")).build())).granted())
         .isTrue();
   }
 
@@ -1434,14 +1437,14 @@ public abstract class FillStoreTck {
         List.of(
             lease -> fill("a", entry(lease, randomBytes(9))),
             lease -> release("a", 0),
-            lease -> put(fresh()),
+            lease -> put(freshEntry()),
             lease -> await(store.invalidate(key, 0)),
             lease -> await(store.expire(key, 0)));
     for (int i = 0; i < endings.size(); i++) {
       AtomicInteger hints = new AtomicInteger();
       HintSubscription subscription = other.subscribe(key, entry -> hints.incrementAndGet());
       assertThat(await(subscription.ready())).isTrue();
-      AcquireReply lease = grant("a");
+      AcquireReply lease = acquireGranted("a");
       assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.WAIT);
       endings.get(i).accept(lease);
       harness.awaitUntil("the hint of ending " + i, () -> hints.get() > 0);
@@ -1466,13 +1469,13 @@ public abstract class FillStoreTck {
               }
             });
     assertThat(await(subscription.ready())).isTrue();
-    StoredEntry shortOne = entry(grant("a"), randomBytes(9));
+    StoredEntry shortOne = entry(acquireGranted("a"), randomBytes(9));
     acquire(requestBy("waiter"));
     fill("a", shortOne);
     harness.awaitUntil("the entry", () -> !received.isEmpty());
-    assertSame(received.get(0), shortOne);
+    assertEqualEntries(received.get(0), shortOne);
     await(store.invalidate(key, 0));
-    StoredEntry longOne = entry(grant("a"), randomBytes(4097));
+    StoredEntry longOne = entry(acquireGranted("a"), randomBytes(4097));
     acquire(requestBy("waiter"));
     fill("a", longOne);
     harness.awaitUntil("the hint without it", () -> empty.get() > 0);
@@ -1484,7 +1487,7 @@ public abstract class FillStoreTck {
   public final void hints_forAWaiterWithAStaleValue_comeToo() {
     AtomicInteger hints = new AtomicInteger();
     assertThat(await(store.subscribe(key, entry -> hints.incrementAndGet()).ready())).isTrue();
-    put(stale());
+    put(staleEntry());
     AcquireReply lease = acquire(requestBy("a"));
     assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.STALE);
     fill("a", entry(lease, randomBytes(9)));
@@ -1499,9 +1502,9 @@ public abstract class FillStoreTck {
     assertThat(await(store.subscribe(key, entry -> hints.incrementAndGet()).ready())).isTrue();
     assertThat(await(store.subscribe(sentinel, entry -> sentinels.incrementAndGet()).ready()))
         .isTrue();
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     fill("a", entry(lease, randomBytes(9)));
-    put(fresh());
+    put(freshEntry());
     await(store.expire(key, 0));
     await(store.invalidate(key, 0));
     // Notifications arrive in order, so any earlier one would arrive before this one.
@@ -1528,7 +1531,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void hints_withoutTheRightToTheChannel_areMissedAndEverythingElseWorks() {
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     acquire(requestBy("b"));
     harness.console().command("ACL", "SETUSER", "default", "resetchannels");
     try {
@@ -1551,16 +1554,18 @@ public abstract class FillStoreTck {
   // Invalidation timestamps (barriers) and change notifications
 
   private static final byte[] CACHE_PREFIX = "tck:cache:".getBytes(UTF_8);
-  private static final StoreKey KEY_IN_SPACE = StoreKey.of(CACHE_PREFIX, "key".getBytes(UTF_8));
-  private static final StoreKey BARRIER = StoreKey.of("pdk:tag:tck:cache:red");
+  private static final StoreKey KEY_WITH_CACHE_PREFIX =
+      StoreKey.of(CACHE_PREFIX, "key".getBytes(UTF_8));
+  private static final StoreKey TAG_MARKER_KEY = StoreKey.of("pdk:tag:tck:cache:red");
 
-  private long raiseBarrier(long ahead) {
+  private long invalidateTestTag(long ahead) {
     return await(
-        store.raiseBarrier(new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", ahead, LONG_MILLIS)));
+        store.raiseBarrier(
+            new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", ahead, LONG_MILLIS)));
   }
 
-  private long barrier() {
-    ReadReply reply = await(store.read(BARRIER));
+  private long readInvalidationTime() {
+    ReadReply reply = await(store.read(TAG_MARKER_KEY));
     assertThat(reply).isInstanceOf(ReadReply.Found.class);
     return ((ReadReply.Found) reply).entry().loadStartMillis();
   }
@@ -1568,9 +1573,9 @@ public abstract class FillStoreTck {
   /** Tests that an invalidation timestamp comes from the server's clock and can be read back. */
   @Test
   public final void barrier_raised_isReadAsTheLoadStartOfAnEntry() {
-    long before = store.earliestMillis(BARRIER);
-    long raised = raiseBarrier(500);
-    assertThat(barrier()).isEqualTo(raised);
+    long before = store.earliestMillis(TAG_MARKER_KEY);
+    long raised = invalidateTestTag(500);
+    assertThat(readInvalidationTime()).isEqualTo(raised);
     assertThat(raised).isGreaterThanOrEqualTo(before + 500);
     assertThat(raised - 500).isLessThanOrEqualTo(serverMillis() + 1);
   }
@@ -1578,17 +1583,19 @@ public abstract class FillStoreTck {
   /** Tests that an invalidation timestamp never decreases. */
   @Test
   public final void barrier_raisedLessFar_stays() {
-    long far = raiseBarrier(LONG_MILLIS);
-    assertThat(raiseBarrier(0)).isEqualTo(far);
-    assertThat(barrier()).isEqualTo(far);
+    long far = invalidateTestTag(LONG_MILLIS);
+    assertThat(invalidateTestTag(0)).isEqualTo(far);
+    assertThat(readInvalidationTime()).isEqualTo(far);
   }
 
   /** Tests that an invalidation timestamp keeps the longer of two TTLs. */
   @Test
   public final void barrier_raisedForLess_lastsAsLongAsBefore() {
-    await(store.raiseBarrier(new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", 0, GRACE)));
-    raiseBarrier(0);
-    assertThat(requireNonNull(harness.console().snapshot().get(BARRIER)).ttlMillis())
+    await(
+        store.raiseBarrier(
+            new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, GRACE_MILLIS)));
+    invalidateTestTag(0);
+    assertThat(requireNonNull(harness.console().snapshot().get(TAG_MARKER_KEY)).ttlMillis())
         .isGreaterThan(LONG_MILLIS);
   }
 
@@ -1597,12 +1604,12 @@ public abstract class FillStoreTck {
   public final void barrier_overSomethingElse_takesItsPlace() {
     for (String[] other :
         List.of(
-            new String[] {"SET", BARRIER.toString(), "foreign"},
-            new String[] {"HSET", BARRIER.toString(), "f", "foreign"})) {
-      harness.console().command("DEL", BARRIER.toString());
+            new String[] {"SET", TAG_MARKER_KEY.toString(), "foreign"},
+            new String[] {"HSET", TAG_MARKER_KEY.toString(), "f", "foreign"})) {
+      harness.console().command("DEL", TAG_MARKER_KEY.toString());
       harness.console().command((Object[]) other);
-      long raised = raiseBarrier(0);
-      assertThat(barrier()).isEqualTo(raised);
+      long raised = invalidateTestTag(0);
+      assertThat(readInvalidationTime()).isEqualTo(raised);
     }
   }
 
@@ -1615,26 +1622,29 @@ public abstract class FillStoreTck {
   @Test
   public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
     MarkerStore markers = markers();
-    BarrierRequest request = new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", 0, LONG_MILLIS);
-    assertThat(await(markers.read(BARRIER)).version()).isEqualTo(MarkerStore.NO_VERSION);
+    BarrierRequest request =
+        new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, LONG_MILLIS);
+    assertThat(await(markers.read(TAG_MARKER_KEY)).version()).isEqualTo(MarkerStore.NO_VERSION);
     MarkerStore.Marker created = await(markers.keep(request));
-    assertThat(barrier()).isZero();
+    assertThat(readInvalidationTime()).isZero();
     MarkerStore.Marker extended =
-        await(markers.keep(new BarrierRequest(BARRIER, CACHE_PREFIX, "tred", 0, 10 * LONG_MILLIS)));
+        await(
+            markers.keep(
+                new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, 10 * LONG_MILLIS)));
     assertThat(extended.version()).isEqualTo(created.version());
     assertThat(await(markers.keep(request)).ttlMillis()).isGreaterThan(9 * LONG_MILLIS);
 
-    harness.console().command("DEL", BARRIER.toString());
+    harness.console().command("DEL", TAG_MARKER_KEY.toString());
     harness.awaitUntil("a later time", () -> serverMillis() > created.nowMillis());
     MarkerStore.Marker recreated = await(markers.keep(request));
     harness.awaitUntil("a later time", () -> serverMillis() > recreated.nowMillis());
-    raiseBarrier(0);
+    invalidateTestTag(0);
     assertThat(
             List.of(
                 MarkerStore.NO_VERSION,
                 created.version(),
                 recreated.version(),
-                await(markers.read(BARRIER)).version()))
+                await(markers.read(TAG_MARKER_KEY)).version()))
         .doesNotHaveDuplicates();
   }
 
@@ -1687,16 +1697,17 @@ public abstract class FillStoreTck {
               }
             });
     assertThat(await(watch.ready())).isTrue();
-    AcquireReply lease = await(store.acquire(requestBy("a").on(KEY_IN_SPACE).build()));
+    AcquireReply lease = await(store.acquire(requestBy("a").forKey(KEY_WITH_CACHE_PREFIX).build()));
     await(
         store.fill(
-            new FillRequest(KEY_IN_SPACE, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
-    await(store.put(KEY_IN_SPACE, fresh(), LONG_MILLIS, LONG_MILLIS));
-    await(store.expire(KEY_IN_SPACE, 0));
-    await(store.invalidate(KEY_IN_SPACE, 0));
+            new FillRequest(
+                KEY_WITH_CACHE_PREFIX, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
+    await(store.put(KEY_WITH_CACHE_PREFIX, freshEntry(), LONG_MILLIS, LONG_MILLIS));
+    await(store.expire(KEY_WITH_CACHE_PREFIX, 0));
+    await(store.invalidate(KEY_WITH_CACHE_PREFIX, 0));
     // This StoreKey was built without a cache prefix, so its invalidation is not published.
     await(store.invalidate(key, 0));
-    long raised = raiseBarrier(0);
+    long raised = invalidateTestTag(0);
     harness.awaitUntil("the last message", () -> received.contains("tred " + raised));
     assertThat(received)
         .containsExactly(
@@ -1709,8 +1720,8 @@ public abstract class FillStoreTck {
 
   /** Triggers a notification for a key, by adding a waiter and then invalidating the key. */
   private void triggerNotification(StoreKey of) {
-    await(store.acquire(requestBy("hint-holder").on(of).build()));
-    await(store.acquire(requestBy("hint-waiter").on(of).build()));
+    await(store.acquire(requestBy("hint-holder").forKey(of).build()));
+    await(store.acquire(requestBy("hint-waiter").forKey(of).build()));
     await(store.invalidate(of, 0));
   }
 
@@ -1720,20 +1731,20 @@ public abstract class FillStoreTck {
   public final void scriptFlush_beforeEachOperation_goesUnnoticed() {
     Runnable flush = () -> harness.console().command("SCRIPT", "FLUSH");
     flush.run();
-    AcquireReply lease = grant("a");
+    AcquireReply lease = acquireGranted("a");
     flush.run();
-    assertThat(extend("a", lease, LONG_MILLIS, GRACE)).isEqualTo(ExtendOutcome.EXTENDED);
+    assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
     flush.run();
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED);
     flush.run();
-    assertThat(put(fresh())).isEqualTo(PutOutcome.STORED);
+    assertThat(put(freshEntry())).isEqualTo(PutOutcome.STORED);
     flush.run();
     await(store.expire(key, 0));
     assertThat(readEntry().softExpiryMillis()).isLessThan(farFuture());
     flush.run();
     await(store.invalidate(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    AcquireReply second = grant("b");
+    AcquireReply second = acquireGranted("b");
     flush.run();
     assertThat(release("b", 0)).isTrue();
     assertThat(second.granted()).isTrue();
@@ -1792,12 +1803,12 @@ public abstract class FillStoreTck {
   /** Builds an acquire request. By default, nothing in it expires during a test. */
   private final class AcquireBuilder {
     private final String ownerName;
-    private StoreKey on = key;
+    private StoreKey targetKey = key;
     private long leaseMillis = LONG_MILLIS;
-    private long graceMillis = GRACE;
+    private long graceMillis = GRACE_MILLIS;
     private long epoch;
     private Mode mode = Mode.NORMAL;
-    private @Nullable StoredEntry seen;
+    private @Nullable StoredEntry entryToReplace;
     private boolean degraded;
     private long validForMillis = LONG_MILLIS;
 
@@ -1808,8 +1819,8 @@ public abstract class FillStoreTck {
       } while ((int) epoch == 0);
     }
 
-    AcquireBuilder on(StoreKey other) {
-      on = other;
+    AcquireBuilder forKey(StoreKey other) {
+      targetKey = other;
       return this;
     }
 
@@ -1826,7 +1837,7 @@ public abstract class FillStoreTck {
 
     AcquireBuilder mode(Mode value, @Nullable StoredEntry toReplace) {
       mode = value;
-      seen = toReplace;
+      entryToReplace = toReplace;
       return this;
     }
 
@@ -1842,14 +1853,14 @@ public abstract class FillStoreTck {
 
     AcquireRequest build() {
       return new AcquireRequest(
-          on,
+          targetKey,
           owner(ownerName),
           leaseMillis,
           graceMillis,
           epoch,
           mode,
           degraded,
-          seen,
+          entryToReplace,
           validForMillis);
     }
   }
@@ -1858,11 +1869,11 @@ public abstract class FillStoreTck {
     return await(store.acquire(ask.build()));
   }
 
-  private AcquireReply grant(String ownerName) {
-    return grant(ownerName, LONG_MILLIS, GRACE);
+  private AcquireReply acquireGranted(String ownerName) {
+    return acquireGranted(ownerName, LONG_MILLIS, GRACE_MILLIS);
   }
 
-  private AcquireReply grant(String ownerName, long leaseMillis, long graceMillis) {
+  private AcquireReply acquireGranted(String ownerName, long leaseMillis, long graceMillis) {
     AcquireReply reply = acquire(requestBy(ownerName).lease(leaseMillis, graceMillis));
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
@@ -1877,7 +1888,7 @@ public abstract class FillStoreTck {
   }
 
   private boolean release(String ownerName, long coolDownMillis) {
-    return await(store.release(key, owner(ownerName), coolDownMillis, GRACE));
+    return await(store.release(key, owner(ownerName), coolDownMillis, GRACE_MILLIS));
   }
 
   private ExtendOutcome extend(String ownerName, AcquireReply lease, long leaseMillis, long grace) {
@@ -1903,15 +1914,15 @@ public abstract class FillStoreTck {
     return Sha1.hex(ownerName.getBytes(UTF_8)).substring(0, 32);
   }
 
-  private StoredEntry fresh() {
-    return fresh(new byte[] {1, 2, 3});
+  private StoredEntry freshEntry() {
+    return freshEntry(new byte[] {1, 2, 3});
   }
 
-  private StoredEntry fresh(byte[] payload) {
+  private StoredEntry freshEntry(byte[] payload) {
     return new StoredEntry(false, false, farFuture(), 1, 1, StoredEntry.NO_EPOCH, 0, 1, payload);
   }
 
-  private StoredEntry stale() {
+  private StoredEntry staleEntry() {
     return new StoredEntry(
         false, false, 1_000_000_000_000L, 1, 1, StoredEntry.NO_EPOCH, 0, 1, new byte[] {4, 5, 6});
   }
@@ -1930,7 +1941,7 @@ public abstract class FillStoreTck {
     return bytes;
   }
 
-  private static byte[] digits(long number, int width) {
+  private static byte[] zeroPadded(long number, int width) {
     String text = Long.toString(number);
     return ("0".repeat(width - text.length()) + text).getBytes(UTF_8);
   }
@@ -1942,7 +1953,7 @@ public abstract class FillStoreTck {
     return (byte[]) requireNonNull(bytes, "nothing stored");
   }
 
-  private void outOfMemory(boolean full) {
+  private void setOutOfMemory(boolean full) {
     harness.console().command("CONFIG", "SET", "maxmemory", full ? "1" : "0");
   }
 
@@ -2000,7 +2011,7 @@ public abstract class FillStoreTck {
         requireNonNull(all.get(StoreKey.of(requireLeaseKey())), "lease").string(), "record");
   }
 
-  private static void assertSame(StoredEntry actual, StoredEntry expected) {
+  private static void assertEqualEntries(StoredEntry actual, StoredEntry expected) {
     Supplier<String> described = () -> "seed " + SEED + ": " + actual + " is not " + expected;
     assertThat(actual.toString()).as(described).isEqualTo(expected.toString());
     assertThat(actual.payload()).as(described).isEqualTo(expected.payload());

@@ -107,15 +107,15 @@ final class InMemoryConnection implements RedisTransport {
     Subscription subscription = new Subscription(channel.clone(), plain, onMessage);
     RequestFate fate =
         server.intercept(
-            server.request(client, "SUBSCRIBE", null, new byte[][] {channel}, new byte[0][]));
+            server.newRequest(client, "SUBSCRIBE", null, new byte[][] {channel}, new byte[0][]));
     if (closed) {
-      deliver(() -> subscription.ready.complete(false));
+      runOnExecutor(() -> subscription.ready.complete(false));
       return subscription;
     }
-    deliverToServer(
+    transmit(
         fate,
         () -> {
-          server.count("SUBSCRIBE");
+          server.countCommand("SUBSCRIBE");
           boolean accepted = channels.add(subscription);
           if (fate.answer() == Answer.REPLY) {
             runAfter(fate.replyDelay(), () -> subscription.ready.complete(accepted));
@@ -146,7 +146,7 @@ final class InMemoryConnection implements RedisTransport {
       Command command, byte[][] keys, byte[][] args, Function<@Nullable Object, T> decode) {
     CompletableFuture<T> future = new CompletableFuture<>();
     if (closed) {
-      deliver(
+      runOnExecutor(
           () ->
               future.completeExceptionally(
                   new StoreException("the connection is closed", null, false)));
@@ -155,11 +155,11 @@ final class InMemoryConnection implements RedisTransport {
     byte[][] ownKeys = copy(keys);
     byte[][] ownArgs = copy(args);
     RedisRequest request =
-        server.request(client, command.name(), command.script().get(), ownKeys, ownArgs);
+        server.newRequest(client, command.name(), command.script().get(), ownKeys, ownArgs);
     RequestFate fate = server.intercept(request);
     pending.put(request.number(), future);
     AtomicBoolean replied = new AtomicBoolean(fate.answer() != Answer.REPLY);
-    deliverToServer(
+    transmit(
         fate,
         () -> {
           ExecutionResult executed = server.serve(request, command, ownKeys, ownArgs);
@@ -209,12 +209,12 @@ final class InMemoryConnection implements RedisTransport {
         entry != null;
         entry = pending.pollFirstEntry()) {
       CompletableFuture<?> future = entry.getValue();
-      deliver(() -> future.completeExceptionally(new StoreException(reason, null, true)));
+      runOnExecutor(() -> future.completeExceptionally(new StoreException(reason, null, true)));
     }
   }
 
   /** Delivers a request or pub/sub message zero, one or two times, as {@code fate} specifies. */
-  private void deliverToServer(RequestFate fate, Runnable onServer) {
+  private void transmit(RequestFate fate, Runnable onServer) {
     if (!fate.executed()) {
       return;
     }
@@ -240,7 +240,7 @@ final class InMemoryConnection implements RedisTransport {
 
   private void runAfter(Duration delay, Runnable task) {
     if (delay.isZero()) {
-      deliver(task);
+      runOnExecutor(task);
     } else {
       schedule(task, delay);
     }
@@ -250,7 +250,7 @@ final class InMemoryConnection implements RedisTransport {
     env.schedule(task, delay.toNanos());
   }
 
-  private void deliver(Runnable task) {
+  private void runOnExecutor(Runnable task) {
     try {
       env.executor().execute(task);
     } catch (RejectedExecutionException e) {
@@ -294,14 +294,14 @@ final class InMemoryConnection implements RedisTransport {
 
   private final class Subscription implements HintSubscription, InMemoryChannels.Subscriber {
     private final byte[] channel;
-    private final boolean plain;
+    private final boolean usesUnshardedPubSub;
     private final Consumer<byte[]> onMessage;
     private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
     private volatile boolean ended;
 
-    Subscription(byte[] channel, boolean plain, Consumer<byte[]> onMessage) {
+    Subscription(byte[] channel, boolean usesUnshardedPubSub, Consumer<byte[]> onMessage) {
       this.channel = channel;
-      this.plain = plain;
+      this.usesUnshardedPubSub = usesUnshardedPubSub;
       this.onMessage = requireNonNull(onMessage, "onMessage");
     }
 
@@ -316,7 +316,7 @@ final class InMemoryConnection implements RedisTransport {
 
     @Override
     public boolean isUnsharded() {
-      return plain;
+      return usesUnshardedPubSub;
     }
 
     @Override
@@ -328,11 +328,11 @@ final class InMemoryConnection implements RedisTransport {
     public void send(byte[] message) {
       RequestFate fate =
           server.intercept(
-              server.request(client, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
-      deliverToServer(
+              server.newRequest(client, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
+      transmit(
           fate,
           () ->
-              deliver(
+              runOnExecutor(
                   () -> {
                     if (!isClosed()) {
                       onMessage.accept(message);
@@ -349,7 +349,7 @@ final class InMemoryConnection implements RedisTransport {
     public void close() {
       ended = true;
       if (channels.remove(this)) {
-        server.count("UNSUBSCRIBE");
+        server.countCommand("UNSUBSCRIBE");
       }
     }
   }

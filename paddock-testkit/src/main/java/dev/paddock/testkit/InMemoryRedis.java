@@ -84,8 +84,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private final ScriptCache scripts = new ScriptCache();
   private final Set<InMemoryConnection> connections = new LinkedHashSet<>();
   private final Map<String, Long> counts = new TreeMap<>();
-  private long requests;
-  private long lastMicros;
+  private long lastRequestNumber;
+  private long lastCommandMicros;
   private String runId;
   private long startedAtMillis;
   private String evictionPolicy = "noeviction";
@@ -172,7 +172,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     try {
       clockOffsetMillis.set(Math.floorDiv(micros, 1000L) - environment.wallMillis());
       // The next command adds one microsecond.
-      lastMicros = micros - 1;
+      lastCommandMicros = micros - 1;
     } finally {
       lock.unlock();
     }
@@ -426,11 +426,11 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       @Nullable RedisReplyException error,
       List<RedisKeyspace.Message> messages) {}
 
-  private interface Work {
+  private interface LockedOperation {
     @Nullable Object run(List<RedisKeyspace.Message> messages);
   }
 
-  private ExecutionResult execute(Work work) {
+  private ExecutionResult execute(LockedOperation work) {
     lock.lock();
     try {
       List<RedisKeyspace.Message> messages = new ArrayList<>();
@@ -446,10 +446,10 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private @Nullable Object dispatch(byte[][] words, List<RedisKeyspace.Message> messages) {
-    return switch (name(words)) {
-      case "EVAL" -> runScript(words, ScriptCache.compiled(words[1]), messages);
+    return switch (commandName(words)) {
+      case "EVAL" -> runScript(words, ScriptCache.getOrCompile(words[1]), messages);
       case "EVALSHA" -> runScript(words, scripts.get(new String(words[1], UTF_8)), messages);
-      case "SCRIPT" -> scripts.command(words);
+      case "SCRIPT" -> scripts.executeScriptCommand(words);
       case "CONFIG" -> {
         if (words.length == 4 && "maxmemory".equals(new String(words[2], UTF_8))) {
           outOfMemory = !"0".equals(new String(words[3], UTF_8));
@@ -459,7 +459,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         }
         yield "OK";
       }
-      case "KEYS" -> keyspace.matching(words[1], clockMillis());
+      case "KEYS" -> keyspace.keysMatching(words[1], clockMillis());
       case "CLIENT" -> {
         if (words.length >= 3 && "PAUSE".equalsIgnoreCase(new String(words[1], UTF_8))) {
           pausedUntilMillis = clockMillis() + Long.parseLong(new String(words[2], UTF_8));
@@ -477,7 +477,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         yield "OK";
       }
       default -> {
-        RedisKeyspace.Call call = newCall(null);
+        RedisKeyspace.CommandContext call = newCall(null);
         Object reply = keyspace.execute(call, words);
         messages.addAll(call.published);
         yield reply;
@@ -485,7 +485,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     };
   }
 
-  private static String name(byte[][] words) {
+  private static String commandName(byte[][] words) {
     return new String(words[0], UTF_8).toUpperCase(Locale.ROOT);
   }
 
@@ -495,13 +495,13 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    */
   private long nextCommandMicros() {
     long micros = clockMillis() * 1000;
-    boolean sameMillis = lastMicros / 1000 == micros / 1000;
-    lastMicros = sameMillis ? Math.min(lastMicros + 1, micros + 999) : micros;
-    return lastMicros;
+    boolean sameMillis = lastCommandMicros / 1000 == micros / 1000;
+    lastCommandMicros = sameMillis ? Math.min(lastCommandMicros + 1, micros + 999) : micros;
+    return lastCommandMicros;
   }
 
-  private RedisKeyspace.Call newCall(byte @Nullable [][] declaredKeys) {
-    return new RedisKeyspace.Call(
+  private RedisKeyspace.CommandContext newCall(byte @Nullable [][] declaredKeys) {
+    return new RedisKeyspace.CommandContext(
         nextCommandMicros(),
         outOfMemory,
         readOnly,
@@ -529,7 +529,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       }
     }
     scripts.add(script);
-    RedisKeyspace.Call call = newCall(keys);
+    RedisKeyspace.CommandContext call = newCall(keys);
     try {
       return LuaScripts.run(
           script.compiled(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
@@ -545,10 +545,10 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    *
    * @param script supplies the script's text; null if there is none, or the server does not know it
    */
-  record Command(String name, Supplier<@Nullable String> script, Action action) {}
+  record Command(String name, Supplier<@Nullable String> script, CommandHandler action) {}
 
   /** The implementation of a command. It runs under the server's lock. */
-  interface Action {
+  interface CommandHandler {
     @Nullable Object run(List<RedisKeyspace.Message> messages, byte[][] keys, byte[][] args);
   }
 
@@ -577,7 +577,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return new Command(
         "EVAL",
         () -> ScriptCache.text(copy),
-        (messages, keys, args) -> runScript(ScriptCache.compiled(copy), keys, args, messages));
+        (messages, keys, args) -> runScript(ScriptCache.getOrCompile(copy), keys, args, messages));
   }
 
   private @Nullable String scriptText(String sha1) {
@@ -590,12 +590,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /** Creates a request with the next sequence number. */
-  RedisRequest request(
+  RedisRequest newRequest(
       String client, String name, @Nullable String script, byte[][] keys, byte[][] args) {
     long number;
     lock.lock();
     try {
-      number = ++requests;
+      number = ++lastRequestNumber;
     } finally {
       lock.unlock();
     }
@@ -613,7 +613,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /** Executes a request that has arrived, and sends the messages that it publishes. */
   ExecutionResult serve(RedisRequest request, Command command, byte[][] keys, byte[][] args) {
-    count(command.name);
+    countCommand(command.name);
     ExecutionResult executed =
         executeObserved(
             request, command.script, messages -> command.action.run(messages, keys, args));
@@ -622,7 +622,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private ExecutionResult executeObserved(
-      RedisRequest request, Supplier<@Nullable String> script, Work work) {
+      RedisRequest request, Supplier<@Nullable String> script, LockedOperation work) {
     ExecutionObserver watching = observer;
     if (watching == null) {
       return execute(work);
@@ -637,7 +637,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return executed;
   }
 
-  void count(String name) {
+  void countCommand(String name) {
     lock.lock();
     try {
       counts.merge(name, 1L, Long::sum);

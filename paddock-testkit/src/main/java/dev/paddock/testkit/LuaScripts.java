@@ -67,13 +67,13 @@ final class LuaScripts {
   private static final ThreadLocal<Function<byte[][], @Nullable Object>> COMMAND_EXECUTOR =
       new ThreadLocal<>();
 
-  private static final LuaTable BASE = base();
+  private static final LuaTable BASE_GLOBALS = createBaseGlobals();
   private static final LuaTable REDIS_TABLE = redisTable();
   private static final LuaTable GLOBALS_METATABLE = globalsMetatable();
 
   private LuaScripts() {}
 
-  private static LuaTable base() {
+  private static LuaTable createBaseGlobals() {
     LuaTable base = new LuaTable();
     Globals stock = new Globals();
     stock.load(new BaseLib());
@@ -84,25 +84,25 @@ final class LuaScripts {
     for (String name : BASE_FUNCTIONS) {
       base.set(name, stock.get(name));
     }
-    base.set("math", pick(stock.get("math").checktable(), MATH_FUNCTIONS));
-    LuaTable string = pick(stock.get("string").checktable(), STRING_FUNCTIONS);
+    base.set("math", copyEntries(stock.get("math").checktable(), MATH_FUNCTIONS));
+    LuaTable string = copyEntries(stock.get("string").checktable(), STRING_FUNCTIONS);
     string.set("format", function(CNumbers::format));
     string.set("lower", function(args -> changeCase(args, 'A', 'Z', 'a' - 'A')));
     string.set("upper", function(args -> changeCase(args, 'a', 'z', 'A' - 'a')));
     base.set("string", string);
     LuaTable table =
-        pick(stock.get("table").checktable(), new String[] {"insert", "remove", "sort"});
+        copyEntries(stock.get("table").checktable(), new String[] {"insert", "remove", "sort"});
     table.set("concat", function(LuaScripts::concat));
     base.set("table", table);
     base.set("unpack", stock.get("table").get("unpack"));
-    base.set("tostring", function(args -> CNumbers.text(args.checkvalue(1))));
+    base.set("tostring", function(args -> CNumbers.toLuaString(args.checkvalue(1))));
     base.set("tonumber", function(LuaScripts::tonumber));
     base.set("error", function(LuaScripts::raise));
     base.set("pcall", function(LuaScripts::pcall));
     return base;
   }
 
-  private static LuaTable pick(LuaTable from, String[] names) {
+  private static LuaTable copyEntries(LuaTable from, String[] names) {
     LuaTable picked = new LuaTable();
     for (String name : names) {
       LuaValue value = from.get(name);
@@ -136,8 +136,8 @@ final class LuaScripts {
       byte[][] args,
       Function<byte[][], @Nullable Object> redis) {
     LuaTable env = new LuaTable(0, 4);
-    env.rawset(KEYS, strings(keys));
-    env.rawset(ARGV, strings(args));
+    env.rawset(KEYS, toLuaStringTable(keys));
+    env.rawset(ARGV, toLuaStringTable(args));
     env.rawset(REDIS, REDIS_TABLE);
     env.setmetatable(GLOBALS_METATABLE);
     COMMAND_EXECUTOR.set(redis);
@@ -158,7 +158,7 @@ final class LuaScripts {
         LuaValue.INDEX,
         function(
             lookup -> {
-              LuaValue found = BASE.get(lookup.arg(2));
+              LuaValue found = BASE_GLOBALS.get(lookup.arg(2));
               if (found.isnil()) {
                 throw new LuaError(
                     "Script attempted to access nonexistent global variable '"
@@ -314,7 +314,7 @@ final class LuaScripts {
     return copy;
   }
 
-  private static LuaTable strings(byte[][] all) {
+  private static LuaTable toLuaStringTable(byte[][] all) {
     LuaTable table = new LuaTable(all.length, 0);
     for (int i = 0; i < all.length; i++) {
       table.set(i + 1, LuaString.valueUsing(all[i]));
@@ -369,7 +369,7 @@ final class LuaScripts {
         throw new LuaError(
             "invalid value (" + item.typename() + ") at index " + i + " in table for 'concat'");
       }
-      byte[] piece = bytes(CNumbers.text(item));
+      byte[] piece = bytes(CNumbers.toLuaString(item));
       out.write(piece, 0, piece.length);
       if (i < to) {
         out.write(separator, 0, separator.length);

@@ -48,7 +48,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   private static final int NODES = 2 * MASTERS;
 
   /** The offset from a node's client port to its cluster bus port. */
-  private static final int BUS_OFFSET = 10_000;
+  private static final int BUS_PORT_OFFSET = 10_000;
 
   private static final int PORT_MIN = 12_000;
   private static final int PORT_END = 22_000;
@@ -106,7 +106,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   private static int freePort(SplittableRandom random) {
     for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
       int port = random.nextInt(PORT_MIN, PORT_END);
-      if (isFree(port) && isFree(port + BUS_OFFSET)) {
+      if (isFree(port) && isFree(port + BUS_PORT_OFFSET)) {
         return port;
       }
     }
@@ -282,7 +282,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     for (RedisServerProcess node : runningNodes()) {
       for (String line : clusterNodes(node).split("\n", -1)) {
         String[] words = line.split(" ", -1);
-        if (words.length > 8 && words[2].equals("myself,master") && covers(words, slot)) {
+        if (words.length > 8 && words[2].equals("myself,master") && servesSlot(words, slot)) {
           return node;
         }
       }
@@ -290,7 +290,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return null;
   }
 
-  private static boolean covers(String[] words, int slot) {
+  private static boolean servesSlot(String[] words, int slot) {
     for (int i = 8; i < words.length; i++) {
       if (words[i].startsWith("[")) {
         continue;
@@ -428,7 +428,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    Servers.await(TIMEOUT, what, condition);
+    ServerPolling.await(TIMEOUT, what, condition);
   }
 
   /** Stops all nodes and deletes their directories. Calling it again has no effect. */

@@ -39,14 +39,14 @@ final class RedisKeyspace {
   private static final Set<String> EXPIRE_CONDITIONS = Set.of("NX", "XX", "GT", "LT");
 
   /** The execution context of one command or script. */
-  static final class Call {
+  static final class CommandContext {
     final long nowMicros;
     final boolean outOfMemory;
     final boolean readOnly;
     final boolean mayPublish;
 
     /** Counts the subscribers of a message, for the reply of PUBLISH. */
-    final ToLongFunction<Message> receivers;
+    final ToLongFunction<Message> subscriberCounter;
 
     /** The script's KEYS, or null outside a script, where all keys are accessible. */
     final byte @Nullable [][] declaredKeys;
@@ -61,19 +61,19 @@ final class RedisKeyspace {
     /** Whether a write has happened. After that, Redis lets a script exceed the memory limit. */
     boolean hasWritten;
 
-    Call(
+    CommandContext(
         long nowMicros,
         boolean outOfMemory,
         boolean readOnly,
         boolean mayPublish,
-        ToLongFunction<Message> receivers,
+        ToLongFunction<Message> subscriberCounter,
         UnaryOperator<String> info,
         byte @Nullable [][] declaredKeys) {
       this.nowMicros = nowMicros;
       this.outOfMemory = outOfMemory;
       this.readOnly = readOnly;
       this.mayPublish = mayPublish;
-      this.receivers = receivers;
+      this.subscriberCounter = subscriberCounter;
       this.info = info;
       this.declaredKeys = declaredKeys;
       this.cachedStoreKeys = declaredKeys == null ? null : new StoreKey[declaredKeys.length];
@@ -131,7 +131,7 @@ final class RedisKeyspace {
 
   @FunctionalInterface
   interface Handler {
-    @Nullable Object run(RedisKeyspace space, Call call, byte[][] words);
+    @Nullable Object run(RedisKeyspace space, CommandContext call, byte[][] words);
   }
 
   enum Access {
@@ -162,7 +162,7 @@ final class RedisKeyspace {
   private static final Map<String, Command> COMMANDS = commands();
 
   private final Map<StoreKey, Entry> entries = new LinkedHashMap<>();
-  private long writes;
+  private long writeCount;
 
   private static Map<String, Command> commands() {
     Map<String, Command> all = new TreeMap<>();
@@ -217,7 +217,7 @@ final class RedisKeyspace {
     return command == null ? COMMANDS.get(name.toUpperCase(Locale.ROOT)) : command;
   }
 
-  @Nullable Object execute(Call call, byte[][] words) {
+  @Nullable Object execute(CommandContext call, byte[][] words) {
     Command command = command(new String(words[0], UTF_8));
     if (command == null) {
       String name = new String(words[0], UTF_8);
@@ -247,12 +247,12 @@ final class RedisKeyspace {
         throw error("OOM command not allowed when used memory > 'maxmemory'.");
       }
       call.hasWritten = true;
-      writes++;
+      writeCount++;
     }
     return command.handler.run(this, call, words);
   }
 
-  private static void checkDeclared(Call call, byte[][] words, boolean all) {
+  private static void checkDeclared(CommandContext call, byte[][] words, boolean all) {
     byte[][] declaredKeys = call.declaredKeys;
     if (declaredKeys == null) {
       return;
@@ -274,14 +274,14 @@ final class RedisKeyspace {
   }
 
   /** Implements SCAN by returning all matching keys in one reply. */
-  private Object scan(Call call, byte[][] words) {
+  private Object scan(CommandContext call, byte[][] words) {
     boolean match = words.length > 3 && ascii(words[2]).equalsIgnoreCase("MATCH");
     return List.of(
-        new byte[] {'0'}, matching(match ? words[3] : new byte[] {'*'}, call.nowMillis()));
+        new byte[] {'0'}, keysMatching(match ? words[3] : new byte[] {'*'}, call.nowMillis()));
   }
 
   /** Returns the keys that match a glob pattern. */
-  List<Object> matching(byte[] glob, long nowMillis) {
+  List<Object> keysMatching(byte[] glob, long nowMillis) {
     Predicate<KeyRange> wanted = KeyRange.pattern(glob).matcher();
     return snapshot(nowMillis).keySet().stream()
         .map(StoreKey::bytes)
@@ -334,7 +334,7 @@ final class RedisKeyspace {
     long ttlMillis =
         entry.expiresAtMillis == NO_EXPIRY ? NO_EXPIRY : entry.expiresAtMillis - nowMillis;
     KeyState cachedState = entry.cachedState;
-    if (cachedState == null || entry.cachedAtWrite != writes) {
+    if (cachedState == null || entry.cachedAtWrite != writeCount) {
       cachedState = state(entry);
     } else if (cachedState.ttlMillis() == ttlMillis) {
       return cachedState;
@@ -342,7 +342,7 @@ final class RedisKeyspace {
     cachedState =
         new KeyState(cachedState.type(), cachedState.string(), cachedState.fields(), ttlMillis);
     entry.cachedState = cachedState;
-    entry.cachedAtWrite = writes;
+    entry.cachedAtWrite = writeCount;
     return cachedState;
   }
 
@@ -361,22 +361,22 @@ final class RedisKeyspace {
         NO_EXPIRY);
   }
 
-  private static List<@Nullable Object> time(Call call) {
+  private static List<@Nullable Object> time(CommandContext call) {
     return list(
         ascii(Long.toString(call.nowMicros / 1_000_000)),
         ascii(Long.toString(call.nowMicros % 1_000_000)));
   }
 
-  private static Object publish(Call call, byte[][] words, boolean sharded) {
+  private static Object publish(CommandContext call, byte[][] words, boolean sharded) {
     if (!call.mayPublish) {
       throw error("NOPERM this user has no permissions to access one of the channels used");
     }
     Message message = new Message(StoreKey.of(words[1]), words[2].clone(), sharded);
     call.published.add(message);
-    return call.receivers.applyAsLong(message);
+    return call.subscriberCounter.applyAsLong(message);
   }
 
-  private static Object info(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object info(RedisKeyspace space, CommandContext call, byte[][] words) {
     String section = words.length > 1 ? ascii(words[1]).toLowerCase(Locale.ROOT) : "default";
     return ascii(call.info.apply(section));
   }
@@ -386,7 +386,7 @@ final class RedisKeyspace {
     return "OK";
   }
 
-  private static Object exists(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object exists(RedisKeyspace space, CommandContext call, byte[][] words) {
     long count = 0;
     for (int i = 1; i < words.length; i++) {
       count += space.find(call, words[i]) == null ? 0 : 1;
@@ -394,7 +394,7 @@ final class RedisKeyspace {
     return count;
   }
 
-  private static Object type(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object type(RedisKeyspace space, CommandContext call, byte[][] words) {
     Entry entry = space.find(call, words[1]);
     return entry == null ? "none" : typeOf(entry);
   }
@@ -403,7 +403,7 @@ final class RedisKeyspace {
     return entry.value instanceof byte[] ? "string" : entry.value instanceof Map ? "hash" : "list";
   }
 
-  private Object ttl(Call call, byte[][] words, int unit) {
+  private Object ttl(CommandContext call, byte[][] words, int unit) {
     Entry entry = find(call, words[1]);
     if (entry == null) {
       return -2L;
@@ -415,7 +415,7 @@ final class RedisKeyspace {
     return unit == 1 ? left : (left + unit / 2) / unit;
   }
 
-  private static Object del(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object del(RedisKeyspace space, CommandContext call, byte[][] words) {
     long count = 0;
     for (int i = 1; i < words.length; i++) {
       if (space.find(call, words[i]) != null) {
@@ -426,7 +426,7 @@ final class RedisKeyspace {
     return count;
   }
 
-  private Object expire(Call call, byte[][] words, long unit, boolean absolute) {
+  private Object expire(CommandContext call, byte[][] words, long unit, boolean absolute) {
     List<String> conditions = new ArrayList<>();
     for (int i = 3; i < words.length; i++) {
       String condition = ascii(words[i]).toUpperCase(Locale.ROOT);
@@ -435,7 +435,7 @@ final class RedisKeyspace {
       }
       conditions.add(condition);
     }
-    long value = integer(words[2]);
+    long value = parseInteger(words[2]);
     long at;
     try {
       at = Math.multiplyExact(value, unit);
@@ -468,7 +468,7 @@ final class RedisKeyspace {
     return 1L;
   }
 
-  private static Object persist(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object persist(RedisKeyspace space, CommandContext call, byte[][] words) {
     Entry entry = space.find(call, words[1]);
     if (entry == null || entry.expiresAtMillis == NO_EXPIRY) {
       return 0L;
@@ -477,7 +477,7 @@ final class RedisKeyspace {
     return 1L;
   }
 
-  private byte @Nullable [] string(Call call, byte[] key) {
+  private byte @Nullable [] string(CommandContext call, byte[] key) {
     Entry entry = find(call, key);
     if (entry == null) {
       return null;
@@ -489,7 +489,7 @@ final class RedisKeyspace {
   }
 
   /** Implements MGET. Like Redis, it returns nil for a key of another type. */
-  private static Object mget(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object mget(RedisKeyspace space, CommandContext call, byte[][] words) {
     List<@Nullable Object> all = list();
     for (int i = 1; i < words.length; i++) {
       Entry entry = space.find(call, words[i]);
@@ -498,14 +498,14 @@ final class RedisKeyspace {
     return all;
   }
 
-  private Object strlen(Call call, byte[][] words) {
+  private Object strlen(CommandContext call, byte[][] words) {
     byte[] value = string(call, words[1]);
     return value == null ? 0L : (long) value.length;
   }
 
-  private static Object getRange(RedisKeyspace space, Call call, byte[][] words) {
-    long start = integer(words[2]);
-    long end = integer(words[3]);
+  private static Object getRange(RedisKeyspace space, CommandContext call, byte[][] words) {
+    long start = parseInteger(words[2]);
+    long end = parseInteger(words[3]);
     byte[] value = space.string(call, words[1]);
     if (value == null || (start < 0 && end < 0 && start > end)) {
       return new byte[0];
@@ -518,7 +518,7 @@ final class RedisKeyspace {
     return Arrays.copyOfRange(value, (int) start, (int) end + 1);
   }
 
-  private static @Nullable Object set(RedisKeyspace space, Call call, byte[][] words) {
+  private static @Nullable Object set(RedisKeyspace space, CommandContext call, byte[][] words) {
     boolean onlyNew = false;
     boolean onlyOld = false;
     boolean keepTtl = false;
@@ -535,7 +535,7 @@ final class RedisKeyspace {
           if (++i == words.length || expiresAt != NO_EXPIRY) {
             throw error(SYNTAX_ERROR);
           }
-          expiresAt = expiry(call, option, integer(words[i]));
+          expiresAt = expiry(call, option, parseInteger(words[i]));
         }
         default -> throw error(SYNTAX_ERROR);
       }
@@ -554,7 +554,7 @@ final class RedisKeyspace {
     return get ? before : "OK";
   }
 
-  private static long expiry(Call call, String option, long value) {
+  private static long expiry(CommandContext call, String option, long value) {
     String invalid = "ERR invalid expire time in 'set' command";
     if (value <= 0) {
       throw error(invalid);
@@ -567,8 +567,8 @@ final class RedisKeyspace {
     }
   }
 
-  private static Object setRange(RedisKeyspace space, Call call, byte[][] words) {
-    long offset = integer(words[2]);
+  private static Object setRange(RedisKeyspace space, CommandContext call, byte[][] words) {
+    long offset = parseInteger(words[2]);
     if (offset < 0) {
       throw error("ERR offset is out of range");
     }
@@ -588,7 +588,7 @@ final class RedisKeyspace {
     return (long) result.length;
   }
 
-  private static Object append(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object append(RedisKeyspace space, CommandContext call, byte[][] words) {
     byte[] value = space.string(call, words[1]);
     byte[] before = value == null ? new byte[0] : value;
     byte[] result = Arrays.copyOf(before, before.length + words[2].length);
@@ -597,11 +597,11 @@ final class RedisKeyspace {
     return (long) result.length;
   }
 
-  private static Object incr(RedisKeyspace space, Call call, byte[][] words) {
-    long by = words.length == 3 ? integer(words[2]) : 1;
+  private static Object incr(RedisKeyspace space, CommandContext call, byte[][] words) {
+    long by = words.length == 3 ? parseInteger(words[2]) : 1;
     byte[] value = space.string(call, words[1]);
     try {
-      long result = Math.addExact(value == null ? 0 : integer(value), by);
+      long result = Math.addExact(value == null ? 0 : parseInteger(value), by);
       space.replace(call, words[1], ascii(Long.toString(result)));
       return result;
     } catch (ArithmeticException e) {
@@ -609,7 +609,7 @@ final class RedisKeyspace {
     }
   }
 
-  private void replace(Call call, byte[] key, byte[] value) {
+  private void replace(CommandContext call, byte[] key, byte[] value) {
     Entry entry = find(call, key);
     if (entry == null) {
       entries.put(call.toStoreKey(key), new Entry(value));
@@ -618,12 +618,12 @@ final class RedisKeyspace {
     }
   }
 
-  private static @Nullable Object hget(RedisKeyspace space, Call call, byte[][] words) {
+  private static @Nullable Object hget(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     return hash == null ? null : hash.get(StoreKey.of(words[2]));
   }
 
-  private static Object hmget(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object hmget(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     List<@Nullable Object> all = list();
     for (int i = 2; i < words.length; i++) {
@@ -632,7 +632,7 @@ final class RedisKeyspace {
     return all;
   }
 
-  private static Object hgetall(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object hgetall(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     List<@Nullable Object> all = list();
     if (hash != null) {
@@ -645,17 +645,17 @@ final class RedisKeyspace {
     return all;
   }
 
-  private static Object hexists(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object hexists(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     return hash != null && hash.containsKey(StoreKey.of(words[2])) ? 1L : 0L;
   }
 
-  private static Object hlen(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object hlen(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     return hash == null ? 0L : (long) hash.size();
   }
 
-  private static Object hset(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object hset(RedisKeyspace space, CommandContext call, byte[][] words) {
     if (words.length % 2 != 0) {
       throw error("ERR wrong number of arguments for 'hset' command");
     }
@@ -671,14 +671,14 @@ final class RedisKeyspace {
     return added;
   }
 
-  private static Object hincrby(RedisKeyspace space, Call call, byte[][] words) {
-    long by = integer(words[3]);
+  private static Object hincrby(RedisKeyspace space, CommandContext call, byte[][] words) {
+    long by = parseInteger(words[3]);
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     byte[] value = hash == null ? null : hash.get(StoreKey.of(words[2]));
     long before = 0;
     if (value != null) {
       try {
-        before = integer(value);
+        before = parseInteger(value);
       } catch (RedisReplyException e) {
         throw error("ERR hash value is not an integer");
       }
@@ -697,7 +697,7 @@ final class RedisKeyspace {
     return result;
   }
 
-  private static Object hdel(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object hdel(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     if (hash == null) {
       return 0L;
@@ -712,7 +712,7 @@ final class RedisKeyspace {
     return removed;
   }
 
-  private static Object rpush(RedisKeyspace space, Call call, byte[][] words) {
+  private static Object rpush(RedisKeyspace space, CommandContext call, byte[][] words) {
     Entry entry = space.find(call, words[1]);
     if (entry == null) {
       entry = new Entry(List.of());
@@ -729,7 +729,7 @@ final class RedisKeyspace {
     return (long) all.size();
   }
 
-  private @Nullable Map<StoreKey, byte[]> hash(Call call, byte[] key) {
+  private @Nullable Map<StoreKey, byte[]> hash(CommandContext call, byte[] key) {
     Entry entry = find(call, key);
     if (entry == null) {
       return null;
@@ -746,7 +746,7 @@ final class RedisKeyspace {
     return (Map<StoreKey, byte[]>) entry.value;
   }
 
-  private @Nullable Entry find(Call call, byte[] key) {
+  private @Nullable Entry find(CommandContext call, byte[] key) {
     return find(call.nowMillis(), call.toStoreKey(key));
   }
 
@@ -761,7 +761,7 @@ final class RedisKeyspace {
   }
 
   /** Parses an integer as strictly as Redis does: no spaces, plus sign or leading zeros. */
-  private static long integer(byte[] word) {
+  private static long parseInteger(byte[] word) {
     String text = new String(word, ISO_8859_1);
     if (!isInteger(text)) {
       throw error(NOT_AN_INTEGER);

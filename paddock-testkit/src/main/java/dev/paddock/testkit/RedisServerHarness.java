@@ -100,12 +100,12 @@ public final class RedisServerHarness implements FillStoreHarness {
 
   @Override
   public <T extends @Nullable Object> T await(CompletionStage<T> stage) {
-    return RealTime.await(stage);
+    return RealTimeWaits.await(stage);
   }
 
   @Override
   public void awaitUntil(String what, BooleanSupplier condition) {
-    RealTime.awaitUntil(what, condition);
+    RealTimeWaits.awaitUntil(what, condition);
   }
 
   /** Stops the environment's threads. The server keeps running. */

@@ -278,7 +278,7 @@ public final class RedisServerProcess implements AutoCloseable {
       if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
         throw new IllegalStateException("process " + pid() + " did not pause");
       }
-      pauseBriefly();
+      sleepPollInterval();
     }
   }
 
@@ -405,7 +405,7 @@ public final class RedisServerProcess implements AutoCloseable {
         terminate(false);
         throw failure("started but does not respond");
       }
-      pauseBriefly();
+      sleepPollInterval();
     }
     return false;
   }
@@ -450,7 +450,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private static void pauseBriefly() {
+  private static void sleepPollInterval() {
     try {
       TimeUnit.MILLISECONDS.sleep(READY_POLL_MILLIS);
     } catch (InterruptedException e) {

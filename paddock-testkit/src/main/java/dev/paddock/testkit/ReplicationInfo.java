@@ -35,6 +35,6 @@ record ReplicationInfo(boolean primary, boolean inSync, long offset, long replic
   }
 
   static void awaitUntil(String what, BooleanSupplier condition) {
-    Servers.await(TIMEOUT, what, condition);
+    ServerPolling.await(TIMEOUT, what, condition);
   }
 }

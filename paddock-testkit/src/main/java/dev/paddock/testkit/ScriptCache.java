@@ -38,10 +38,10 @@ final class ScriptCache {
   }
 
   /** Executes {@code SCRIPT LOAD}, {@code SCRIPT FLUSH} or {@code SCRIPT EXISTS}. */
-  Object command(byte[][] words) {
+  Object executeScriptCommand(byte[][] words) {
     return switch (new String(words[1], UTF_8).toUpperCase(Locale.ROOT)) {
       case "LOAD" -> {
-        Script script = compiled(words[2]);
+        Script script = getOrCompile(words[2]);
         add(script);
         yield script.sha1.getBytes(UTF_8);
       }
@@ -79,7 +79,7 @@ final class ScriptCache {
   }
 
   /** Compiles a script, without adding it to any server's cache. */
-  static Script compiled(byte[] script) {
+  static Script getOrCompile(byte[] script) {
     ScriptBytes bytes = new ScriptBytes(script);
     Script known = COMPILED.get(bytes);
     if (known == null) {

@@ -985,7 +985,7 @@ final class ScriptSequence implements AutoCloseable {
     }
     long end = (last + 2) * 1000;
     for (RedisServerProcess node : real.all()) {
-      RealTime.awaitUntil("a clock to reach " + end, () -> micros(node) >= end);
+      RealTimeWaits.awaitUntil("a clock to reach " + end, () -> micros(node) >= end);
       nowMicros = Math.max(nowMicros, micros(node));
     }
     model.setClockMicros(nowMicros);

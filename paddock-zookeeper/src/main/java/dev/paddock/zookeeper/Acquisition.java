@@ -30,14 +30,14 @@ final class Acquisition {
   private final Environment environment;
   private final Runnable onExpiry;
   private final ReentrantLock lock = new ReentrantLock();
-  private final List<Consumer<LossWatch.Signal>> watchers = new ArrayList<>();
+  private final List<Consumer<LossWatch.Signal>> lossWatchers = new ArrayList<>();
   private final AtomicBoolean retryScheduled = new AtomicBoolean();
   private boolean held;
-  private boolean ending;
+  private boolean hasEnded;
   private long token;
   private long expiryNanos;
-  private Environment.@Nullable Timer timer;
-  private @Nullable CompletableFuture<Boolean> release;
+  private Environment.@Nullable Timer expiryTimer;
+  private @Nullable CompletableFuture<Boolean> latestRelease;
 
   Acquisition(
       String name,
@@ -82,7 +82,7 @@ final class Acquisition {
   boolean markHeld(long czxid, long leaseMillis) {
     lock.lock();
     try {
-      if (ending) {
+      if (hasEnded) {
         return false;
       }
       held = true;
@@ -99,7 +99,7 @@ final class Acquisition {
   boolean extend(long leaseMillis) {
     lock.lock();
     try {
-      if (ending) {
+      if (hasEnded) {
         return false;
       }
       long end = environment.nanoTime() + leaseMillis * 1_000_000L;
@@ -114,24 +114,24 @@ final class Acquisition {
 
   private void scheduleExpiry() {
     try {
-      timer = environment.schedule(this::onTimer, expiryNanos - environment.nanoTime());
+      expiryTimer = environment.schedule(this::onTimer, expiryNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
       // The LeaseLock is shutting down, and closing the store cleans up held leases.
-      timer = null;
+      expiryTimer = null;
     }
   }
 
   private void onTimer() {
     lock.lock();
     try {
-      if (ending) {
+      if (hasEnded) {
         return;
       }
       if (expiryNanos - environment.nanoTime() > 0) {
         scheduleExpiry();
         return;
       }
-      ending = true;
+      hasEnded = true;
     } finally {
       lock.unlock();
     }
@@ -139,13 +139,13 @@ final class Acquisition {
   }
 
   /** Stops the timer, and prevents the lease from being held or extended again. */
-  void end() {
+  void markEnded() {
     lock.lock();
     try {
-      ending = true;
-      if (timer != null) {
-        timer.cancel();
-        timer = null;
+      hasEnded = true;
+      if (expiryTimer != null) {
+        expiryTimer.cancel();
+        expiryTimer = null;
       }
     } finally {
       lock.unlock();
@@ -156,7 +156,7 @@ final class Acquisition {
   long leftNanos() {
     lock.lock();
     try {
-      return held && !ending ? Math.max(0, expiryNanos - environment.nanoTime()) : 0;
+      return held && !hasEnded ? Math.max(0, expiryNanos - environment.nanoTime()) : 0;
     } finally {
       lock.unlock();
     }
@@ -169,10 +169,10 @@ final class Acquisition {
   CompletableFuture<Boolean> registerRelease(CompletableFuture<Boolean> mine) {
     lock.lock();
     try {
-      if (release == null || release.isCompletedExceptionally()) {
-        release = mine;
+      if (latestRelease == null || latestRelease.isCompletedExceptionally()) {
+        latestRelease = mine;
       }
-      return release;
+      return latestRelease;
     } finally {
       lock.unlock();
     }
@@ -181,7 +181,7 @@ final class Acquisition {
   void addWatcher(Consumer<LossWatch.Signal> watcher) {
     lock.lock();
     try {
-      watchers.add(watcher);
+      lossWatchers.add(watcher);
     } finally {
       lock.unlock();
     }
@@ -190,7 +190,7 @@ final class Acquisition {
   void removeWatcher(Consumer<LossWatch.Signal> watcher) {
     lock.lock();
     try {
-      watchers.remove(watcher);
+      lossWatchers.remove(watcher);
     } finally {
       lock.unlock();
     }
@@ -200,7 +200,7 @@ final class Acquisition {
     List<Consumer<LossWatch.Signal>> snapshot;
     lock.lock();
     try {
-      snapshot = List.copyOf(watchers);
+      snapshot = List.copyOf(lossWatchers);
     } finally {
       lock.unlock();
     }

@@ -28,11 +28,11 @@ final class OrphanedNode {
   }
 
   void deleteAfter(long nanos) {
-    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(this::attempt);
+    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(this::tryDelete);
   }
 
   @SuppressWarnings("ReferenceEquality") // only one release may be in progress
-  private void attempt() {
+  private void tryDelete() {
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
     CompletionStage<Boolean> current = lease.registerRelease(mine);
     current.whenComplete(

@@ -127,7 +127,7 @@ final class Session {
   private void recordReply(long sentNanos) {
     lock.lock();
     try {
-      expiryTracker.onAnswer(sentNanos);
+      expiryTracker.recordReply(sentNanos);
     } finally {
       lock.unlock();
     }

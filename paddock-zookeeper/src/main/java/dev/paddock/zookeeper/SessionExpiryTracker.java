@@ -36,7 +36,7 @@ final class SessionExpiryTracker {
   }
 
   /** Records a reply to a request that was sent at the given time. */
-  void onAnswer(long sentNanos) {
+  void recordReply(long sentNanos) {
     Long last = requestTimes.peekLast();
     // Spaces the samples out, so that a few of them cover the whole timeout.
     if (last == null || sentNanos - last >= timeoutNanos / (MAX_SAMPLES / 2)) {
@@ -55,7 +55,7 @@ final class SessionExpiryTracker {
         leaderContactNanos = heard;
       }
     }
-    onAnswer(sentNanos);
+    recordReply(sentNanos);
     return leaderContactNanos + timeoutNanos;
   }
 }

@@ -54,7 +54,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final CuratorFramework client;
-  private final DetachableZooKeeper.@Nullable Factory ownFactory;
+  private final DetachableZooKeeper.@Nullable Factory ownedClientFactory;
   private final LeaseNodes nodes;
   private final String address;
   private final Environment environment;
@@ -67,14 +67,14 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   private ZooKeeperLeaseStore(
       CuratorFramework client,
-      DetachableZooKeeper.@Nullable Factory ownFactory,
+      DetachableZooKeeper.@Nullable Factory ownedClientFactory,
       LeaseNodes nodes,
       String address,
       Environment environment,
       Sessions sessions,
       Duration leaseTimeMax) {
     this.client = client;
-    this.ownFactory = ownFactory;
+    this.ownedClientFactory = ownedClientFactory;
     this.nodes = nodes;
     this.address = address;
     this.environment = environment;
@@ -244,7 +244,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                   if (failure == null) {
                     result.complete(reply);
                   } else {
-                    retryRelease(own);
+                    scheduleRelease(own);
                     result.completeExceptionally(failure);
                   }
                 });
@@ -309,8 +309,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (session == null) {
       return failed(Failures.notConnected("EXTEND", name));
     }
-    if (!isSame(session, own.session())) {
-      reportLost(own);
+    if (!isSameSession(session, own.session())) {
+      endLostLease(own);
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
     long sentNanos = environment.nanoTime();
@@ -324,7 +324,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                       || found.value().stat().getCzxid() != token
                       || !isOurs(session, owner, found.value())
                       || !own.extend(leaseMillis)) {
-                    reportLost(own);
+                    endLostLease(own);
                     return LeaseExtension.LOST;
                   }
                   long valid = validMillis(leaseMillis, sentNanos, found.aliveUntilNanos());
@@ -336,7 +336,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
-  private static boolean isSame(Session one, Session other) {
+  private static boolean isSameSession(Session one, Session other) {
     return one == other;
   }
 
@@ -371,11 +371,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return result;
   }
 
-  private void reportLost(Acquisition own) {
-    own.end();
+  private void endLostLease(Acquisition own) {
+    own.markEnded();
     own.notifyWatchers(Signal.LOST);
     // Still delete the node, because it remains if its session has survived.
-    retryRelease(own);
+    scheduleRelease(own);
   }
 
   @Override
@@ -394,7 +394,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   private CompletionStage<Boolean> release(Acquisition own) {
-    own.end();
+    own.markEnded();
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
     CompletableFuture<Boolean> one = own.registerRelease(mine);
     if (isSameFuture(one, mine)) {
@@ -402,7 +402,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       attempt.whenComplete(
           (freed, error) -> {
             if (error != null) {
-              retryRelease(own);
+              scheduleRelease(own);
             }
           });
       if (!own.session().handle().getState().isAlive()) {
@@ -476,7 +476,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Schedules a release. Nodes have no TTL, so retries go on after the LeaseLock gives up. */
-  private void retryRelease(Acquisition own) {
+  private void scheduleRelease(Acquisition own) {
     if (closed.get() || !own.retryScheduled().compareAndSet(false, true)) {
       return;
     }
@@ -546,9 +546,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     Watcher watcher =
         event -> {
           if (!ended.get() && event.getType() == Watcher.Event.EventType.NodeDeleted) {
-            reportLost(own);
+            endLostLease(own);
           } else if (!ended.get() && event.getState() == Watcher.Event.KeeperState.Expired) {
-            reportLost(own);
+            endLostLease(own);
           }
         };
     CompletionStage<Stat> watching = own.session().watch(path, watcher);
@@ -559,11 +559,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           }
           if (error == null) {
             if (stat.getCzxid() != own.token()) {
-              reportLost(own);
+              endLostLease(own);
             }
           } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
               || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
-            reportLost(own);
+            endLostLease(own);
           } else {
             own.notifyWatchers(Signal.SUSPECT);
           }
@@ -575,10 +575,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       case SUSPENDED -> acquisitions.values().forEach(own -> own.notifyWatchers(Signal.SUSPECT));
       case LOST -> {
         sessions.onLost();
-        reportOldSessionLeasesLost();
+        endOldSessionLeases();
       }
       case CONNECTED, RECONNECTED -> {
-        reportOldSessionLeasesLost();
+        endOldSessionLeases();
         subscriptions.forEach(ReleaseSubscription::start);
       }
       default -> {
@@ -588,11 +588,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Reports the leases of earlier sessions as lost, or all leases if there is no connection. */
-  private void reportOldSessionLeasesLost() {
+  private void endOldSessionLeases() {
     Session now = sessions.current();
     for (Acquisition own : acquisitions.values()) {
-      if (now == null || !isSame(now, own.session())) {
-        reportLost(own);
+      if (now == null || !isSameSession(now, own.session())) {
+        endLostLease(own);
       }
     }
   }
@@ -651,26 +651,26 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     boolean holding = false;
     for (Acquisition acquisition : acquisitions.values()) {
       long leftNanos = acquisition.leftNanos();
-      acquisition.end();
+      acquisition.markEnded();
       holding |= leftNanos > 0;
-      if (ownFactory == null) {
+      if (ownedClientFactory == null) {
         new OrphanedNode(nodes, acquisition).deleteAfter(leftNanos);
       }
     }
     acquisitions.clear();
-    if (ownFactory != null && holding && !ownFactory.isInUse()) {
+    if (ownedClientFactory != null && holding && !ownedClientFactory.isInUse()) {
       // Delay the close until the held leases have expired. A client from the application's
       // ZookeeperFactory cannot disconnect without ending its session, which would release them.
       CompletableFuture.delayedExecutor(leaseTimeMax.toNanos(), TimeUnit.NANOSECONDS)
           .execute(client::close);
-    } else if (ownFactory != null) {
+    } else if (ownedClientFactory != null) {
       if (holding) {
         // Leave the session open. Holders may still be working, and closing it would let others
         // acquire their locks.
-        ownFactory.detachAllAndClose();
+        ownedClientFactory.detachAllAndClose();
       }
       client.close();
-      ownFactory.detachAllAndClose();
+      ownedClientFactory.detachAllAndClose();
     }
   }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_RETRIES = 3;
-  private static final int PAUSE_MILLIS = 100;
+  private static final int RETRY_DELAY_MILLIS = 100;
 
   private final @Nullable CuratorFramework applicationClient;
   private final ZooKeeperUris.@Nullable Parsed uri;
@@ -132,7 +132,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
                     Math.min(
                         SESSION_TIMEOUT.toMillis(),
                         Math.max(1, options.connectTimeout().toMillis())))
-            .retryPolicy(new RetryNTimes(MAX_RETRIES, PAUSE_MILLIS))
+            .retryPolicy(new RetryNTimes(MAX_RETRIES, RETRY_DELAY_MILLIS))
             // Use the addresses in the URI, not those that the servers advertise.
             .ensembleTracker(false)
             .zookeeperFactory(factory);

@@ -25,7 +25,7 @@ final class SessionLifeTest {
   void write_afterThingsSaid_countsFromTheLastThatWasReported() {
     SessionExpiryTracker life = new SessionExpiryTracker(TIMEOUT, 0);
     for (int second = 1; second <= 9; second++) {
-      life.onAnswer(seconds(second));
+      life.recordReply(seconds(second));
     }
     // What was said in the last quarter may not have reached the leader.
     assertThat(life.onWrite(seconds(10))).isEqualTo(seconds(8) + TIMEOUT);

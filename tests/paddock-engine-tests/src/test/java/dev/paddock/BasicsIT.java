@@ -123,7 +123,7 @@ final class BasicsIT {
     loader.jvm.pause();
     assertThat(results(herd(instances, this::load))).hasSize(40).containsOnly("new");
     loader.jvm.resume();
-    loader.jvm.say("old");
+    loader.jvm.sendLine("old");
     loader.awaitLine("done");
 
     assertThat(instances.get(0).get(KEY, this::load)).isEqualTo("new");
@@ -267,17 +267,17 @@ final class BasicsIT {
     }
 
     @Override
-    public void line(String line) {
+    public void onLine(String line) {
       lines.add(line);
     }
 
     @Override
-    public void garbled(String message) {
+    public void onReadFailure(String message) {
       lines.add(message);
     }
 
     @Override
-    public void gone() {}
+    public void onUnexpectedEnd() {}
   }
 
   // ---- locks

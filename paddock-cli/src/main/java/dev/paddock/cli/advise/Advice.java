@@ -31,7 +31,7 @@ final class Advice {
   private static final double MAX_LEAD_TTL_FRACTION = 0.25;
 
   /** An adopted cache treats a key as hot once one process has had this many hits on its value. */
-  private static final double HOT_HITS = 8;
+  private static final double HOT_KEY_MIN_HITS = 8;
 
   /** One line of the report: a value and the formula behind it. */
   record Estimate(String name, double value, String unit, String formatted, String formula) {}
@@ -83,12 +83,12 @@ final class Advice {
     return Math.min(Math.max(2 * workload.p99(), workload.leaseFloor()), workload.leaseCap());
   }
 
-  double staleWindow() {
+  double minServeStaleSeconds() {
     return leaseSeconds() + workload.p99() + 1 / workload.rate();
   }
 
   /** Returns the load time that the early refresh formula uses (delta in the XFetch paper). */
-  double delta() {
+  double clampedLoadSeconds() {
     return Math.max(
         MIN_DELTA_SECONDS, Math.min(workload.p50(), workload.ttl() * MAX_DELTA_TTL_FRACTION));
   }
@@ -101,11 +101,11 @@ final class Advice {
   /**
    * Returns the probability that no process considers the key hot when the refresh window opens.
    */
-  private double coldProbability(double beta) {
+  private double probabilityKeyIsNotHot(double beta) {
     double hits = workload.rate() / workload.processes() * (workload.ttl() - refreshWindow(beta));
     double term = Math.exp(-hits);
     double fewer = 0;
-    for (int k = 1; k <= HOT_HITS; k++) {
+    for (int k = 1; k <= HOT_KEY_MIN_HITS; k++) {
       fewer += term;
       term *= hits / k;
     }
@@ -113,12 +113,12 @@ final class Advice {
   }
 
   /** Returns how many requests trigger a refresh per expiry, before the lease deduplicates them. */
-  double refreshTriggers(double beta) {
+  double refreshTriggersPerExpiry(double beta) {
     if (mode != Mode.NATIVE) {
       return 1 - missProbability(beta);
     }
     // At most, every request that arrives during the first refresh triggers another.
-    return Math.min(loadsUnprotected(), Math.exp(workload.p50() / (delta() * beta)));
+    return Math.min(loadsUnprotected(), Math.exp(workload.p50() / (clampedLoadSeconds() * beta)));
   }
 
   /** Returns the mean time from the first refresh to the expiry, in seconds. */
@@ -126,7 +126,7 @@ final class Advice {
     if (mode != Mode.NATIVE) {
       return mode == Mode.ADOPTED ? Math.max(0, refreshWindow(beta) - 1 / workload.rate()) : 0;
     }
-    double scale = delta() * beta;
+    double scale = clampedLoadSeconds() * beta;
     double many = workload.rate() * scale;
     // The XFetch paper's formula assumes many requests per load. Adding the exponential integral
     // makes it exact.
@@ -137,10 +137,10 @@ final class Advice {
   double missProbability(double beta) {
     if (mode != Mode.NATIVE) {
       double late = Math.exp(-workload.rate() * Math.max(0, refreshWindow(beta) - workload.p50()));
-      return mode == Mode.ADOPTED ? Math.max(coldProbability(beta), late) : 1;
+      return mode == Mode.ADOPTED ? Math.max(probabilityKeyIsNotHot(beta), late) : 1;
     }
-    double many = workload.rate() * delta() * beta;
-    return Math.exp(-many * Math.exp(-workload.p50() / (delta() * beta)));
+    double many = workload.rate() * clampedLoadSeconds() * beta;
+    return Math.exp(-many * Math.exp(-workload.p50() / (clampedLoadSeconds() * beta)));
   }
 
   /**
@@ -188,52 +188,53 @@ final class Advice {
     double beta = beta();
     String b = Seconds.formatNumber(beta);
     List<Estimate> all = new ArrayList<>();
-    add(
+    addEstimate(
         all,
         "expiries per hour",
         3_600 / expiryInterval(),
         "",
         "3600 s / (TTL + time to the next request + load)");
-    add(
+    addEstimate(
         all,
         "loads per expiry, unprotected",
         loadsUnprotected(),
         "",
         "1 + rate x load p50: every request during the first load starts another");
-    add(
+    addEstimate(
         all,
         "loads per expiry, one at a time in each process",
         loadsWithSingleFlight(),
         "",
         "1 + (processes - 1) x (1 - e^(-rate x load / processes)): each process that"
             + " gets a request");
-    add(all, "loads per expiry, Paddock", 1, "", "one fill lease for each key in the fleet");
-    add(
+    addEstimate(
+        all, "loads per expiry, Paddock", 1, "", "one fill lease for each key in the fleet");
+    addEstimate(
         all,
         "wait, unprotected",
         workload.p50(),
         "s",
         "each caller waits for its own load; longer if the source slows down under them");
-    add(
+    addEstimate(
         all,
         "callers that wait per expiry, Paddock without stale values",
         waitersPerExpiry(),
         "",
         "rate x load p50: the requests that arrive during the load");
-    add(
+    addEstimate(
         all,
         "their mean wait",
         workload.p50() / 2,
         "s",
         "load p50 / 2: arrivals are spread evenly over the load");
     if (mode == Mode.ADOPTED) {
-      add(
+      addEstimate(
           all,
           "refresh before the expiry, early-refresh = " + b,
           refreshLeadTime(beta),
           "s",
           "W - 1 / rate; W: beta x 3 loads, at least beta x 100 ms and at most half the TTL");
-      add(
+      addEstimate(
           all,
           "expiries that callers still see, early-refresh = " + b,
           100 * missProbability(beta),
@@ -243,26 +244,26 @@ final class Advice {
     if (mode != Mode.NATIVE) {
       return all;
     }
-    add(
+    addEstimate(
         all,
         "wait, Paddock with stale values or early refresh",
         0,
         "s",
         "the load runs in the background");
-    add(
+    addEstimate(
         all,
         "refreshes triggered per expiry, beta = " + b,
-        refreshTriggers(beta),
+        refreshTriggersPerExpiry(beta),
         "",
         "e^(load / (D beta)), XFetch (VLDB 2015); the fill lease reduces them to one load");
-    add(
+    addEstimate(
         all,
         "refresh before the expiry, beta = " + b,
         refreshLeadTime(beta),
         "s",
         "D beta (ln(rate D beta) + 0.577 + E1(rate D beta)), XFetch; D: load, at most a tenth of"
             + " the TTL");
-    add(
+    addEstimate(
         all,
         "expiries that callers still see, beta = " + b,
         100 * missProbability(beta),
@@ -273,7 +274,7 @@ final class Advice {
 
   List<Estimate> recommendations() {
     List<Estimate> all = new ArrayList<>();
-    add(
+    addEstimate(
         all,
         "lease",
         leaseSeconds(),
@@ -281,10 +282,10 @@ final class Advice {
         "min(max(2 x load p99, floor), cap), which Paddock computes itself:"
             + " docs/reference/cache.md#adaptive-lease-duration");
     if (mode == Mode.NATIVE) {
-      add(
+      addEstimate(
           all,
           "serveStaleFor, at least",
-          staleWindow(),
+          minServeStaleSeconds(),
           "s",
           "lease + load p99 + 1 / rate: no caller waits, even if the loading process is killed");
     }
@@ -299,7 +300,7 @@ final class Advice {
                 "off",
                 "with any beta up to 10, callers see more than 1 % of expiries"));
       } else {
-        add(all, name, beta(), "", betaReason());
+        addEstimate(all, name, beta(), "", betaReason());
       }
     }
     return all;
@@ -365,7 +366,7 @@ final class Advice {
     return all;
   }
 
-  private static void add(
+  private static void addEstimate(
       List<Estimate> all, String name, double value, String unit, String formula) {
     String formatted =
         unit.equals("s")
@@ -392,12 +393,12 @@ final class Advice {
     expected.put("waitSecondsUnprotected", workload.p50());
     expected.put("waitersPerExpiryPaddock", waitersPerExpiry());
     expected.put("meanWaitSecondsPaddock", workload.p50() / 2);
-    expected.put("refreshesDrawnPerExpiry", refreshTriggers(beta()));
+    expected.put("refreshesDrawnPerExpiry", refreshTriggersPerExpiry(beta()));
     expected.put("refreshSecondsBeforeExpiry", refreshLeadTime(beta()));
     expected.put("expiriesMetPart", missProbability(beta()));
     Map<String, Object> recommended = new LinkedHashMap<>();
     recommended.put("leaseSeconds", leaseSeconds());
-    recommended.put("serveStaleForSecondsMin", mode == Mode.NATIVE ? staleWindow() : 0);
+    recommended.put("serveStaleForSecondsMin", mode == Mode.NATIVE ? minServeStaleSeconds() : 0);
     recommended.put("earlyRefreshBeta", isEarlyRefreshIneffective() ? 0 : beta());
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("given", given);

@@ -270,7 +270,7 @@ public final class AdviseCommand implements Callable<Integer> {
   }
 
   private String selectCache(PrometheusScrape scrape) {
-    Collection<String> all = scrape.caches();
+    Collection<String> all = scrape.cacheNames();
     if (all.isEmpty()) {
       throw usageError(
           "--metrics: "
@@ -297,7 +297,7 @@ public final class AdviseCommand implements Callable<Integer> {
     if (!(seconds > 0)) {
       throw usageError("--metrics: " + metrics + " has no process_uptime_seconds: pass --over");
     }
-    double reads = scrape.reads(name);
+    double reads = scrape.readCount(name);
     if (!(reads > 0)) {
       throw usageError("--metrics: the cache \"" + name + "\" was never read");
     }

@@ -70,7 +70,7 @@ final class PrometheusScrape {
   }
 
   /** Returns the names of the caches that have a read counter. */
-  Set<String> caches() {
+  Set<String> cacheNames() {
     Set<String> all = new TreeSet<>();
     for (Sample sample : samples) {
       String cache = sample.labels().get("cache");
@@ -90,7 +90,7 @@ final class PrometheusScrape {
         : Mode.ADOPTED;
   }
 
-  double reads(String cache) {
+  double readCount(String cache) {
     return samples.stream()
         .filter(s -> s.name().equals(READ_METRIC) && cache.equals(s.labels().get("cache")))
         .mapToDouble(Sample::value)

@@ -57,7 +57,7 @@ final class CacheScanner {
   private final String prefix;
   private final byte[] namespace;
   private final String pattern;
-  private final byte[] name;
+  private final byte[] cacheNameWithColon;
 
   CacheScanner(
       MasterConnections masters, FillStore store, Duration timeout, String prefix, String cache) {
@@ -66,8 +66,8 @@ final class CacheScanner {
     this.timeout = timeout;
     this.prefix = prefix;
     this.namespace = CacheInspector.namespace(prefix, cache);
-    this.name = CacheInspector.namespace("", cache);
-    this.pattern = "*" + escapeGlob(new String(name, UTF_8)) + "*";
+    this.cacheNameWithColon = CacheInspector.namespace("", cache);
+    this.pattern = "*" + escapeGlob(new String(cacheNameWithColon, UTF_8)) + "*";
   }
 
   static String evictionRoute(String cache) {
@@ -148,7 +148,8 @@ final class CacheScanner {
 
   /** Returns whether the key has Spring's two colons after the cache name. Paddock uses one. */
   private boolean hasSpringFormat(byte[] key, String keyPrefix) {
-    return new String(key, UTF_8).startsWith(keyPrefix + new String(name, UTF_8) + ":");
+    return new String(key, UTF_8)
+        .startsWith(keyPrefix + new String(cacheNameWithColon, UTF_8) + ":");
   }
 
   private Sample sampleMasters(@Nullable String springKey, long limit, Terminal terminal)
@@ -197,8 +198,8 @@ final class CacheScanner {
   }
 
   private @Nullable String prefixOf(byte[] key) {
-    for (int i = 0; i + name.length <= key.length; i++) {
-      if (startsWith(key, i, name)) {
+    for (int i = 0; i + cacheNameWithColon.length <= key.length; i++) {
+      if (startsWith(key, i, cacheNameWithColon)) {
         String before = new String(key, 0, i, UTF_8);
         // After a letter or digit, the match is just the end of another cache's name.
         boolean whole = i == 0 || !Character.isLetterOrDigit(before.charAt(before.length() - 1));
@@ -209,7 +210,7 @@ final class CacheScanner {
   }
 
   /** Counts values and keeps the first few keys as examples. */
-  static final class Tally {
+  static final class ValueCounter {
     private final List<String> examples = new ArrayList<>();
     private long count;
 
@@ -234,11 +235,11 @@ final class CacheScanner {
    *
    * @param withColons values that might belong to another cache, whose prefix is this cache's name
    */
-  record DeletionPreview(Tally all, Tally withColons) {}
+  record DeletionPreview(ValueCounter all, ValueCounter withColons) {}
 
   /** Counts the cache's values among about {@code limit} keys on each master. */
   DeletionPreview previewDeletion(long limit, Terminal terminal) throws InterruptedException {
-    DeletionPreview preview = new DeletionPreview(new Tally(), new Tally());
+    DeletionPreview preview = new DeletionPreview(new ValueCounter(), new ValueCounter());
     for (StatefulRedisConnection<byte[], byte[]> master : masters.all()) {
       Scan scan = new Scan(master, limit, terminal);
       while (scan.next()) {

@@ -57,7 +57,7 @@ import picocli.CommandLine.Parameters;
     sortOptions = false)
 final class CacheWatchCommand implements Callable<Integer> {
   private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);
-  private static final int MESSAGES_MAX = 10_000;
+  private static final int MAX_QUEUED_EVENTS = 10_000;
   private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneId.systemDefault());
 
@@ -112,7 +112,7 @@ final class CacheWatchCommand implements Callable<Integer> {
     }
     byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
     StoreKey watched = key == null ? null : CacheInspector.key(namespace, key);
-    BlockingQueue<Event> events = new LinkedBlockingQueue<>(MESSAGES_MAX);
+    BlockingQueue<Event> events = new LinkedBlockingQueue<>(MAX_QUEUED_EVENTS);
     HintSubscription changes =
         inspector.store().watch(namespace, new QueueingListener(events, watched));
     HintSubscription hints =

@@ -95,7 +95,7 @@ record ValueView(
   /**
    * Returns the tags that have invalidated the value. The empty tag means the cache was cleared.
    */
-  List<String> outdatedBy() {
+  List<String> invalidatedTags() {
     StoredEntry entry = entry();
     if (entry == null) {
       return List.of();
@@ -136,14 +136,14 @@ record ValueView(
         entry.tags().isEmpty() ? " if the cache uses tagLag; otherwise it is still served" : "";
     return what
         + age
-        + (outdatedBy().isEmpty() ? "" : ", and outdated by " + invalidationCauses() + caveat);
+        + (invalidatedTags().isEmpty() ? "" : ", and outdated by " + invalidationCauses() + caveat);
   }
 
   private String invalidationCauses() {
-    return String.join(", ", outdatedBy().stream().map(this::cause).toList());
+    return String.join(", ", invalidatedTags().stream().map(this::describeInvalidation).toList());
   }
 
-  private String cause(String tag) {
+  private String describeInvalidation(String tag) {
     if (invalidationTimes.containsKey(tag)) {
       return tag.isEmpty() ? "a clear of the cache" : "its tag " + tag;
     }
@@ -248,8 +248,8 @@ record ValueView(
         entry == null ? null : entry.seq(),
         ttlMillis,
         entry == null ? List.of() : entry.tags(),
-        outdatedBy().stream().filter(tag -> !tag.isEmpty()).toList(),
-        outdatedBy().contains(""),
+        invalidatedTags().stream().filter(tag -> !tag.isEmpty()).toList(),
+        invalidatedTags().contains(""),
         loading == null ? null : loading.owner(),
         loading == null
             ? null
@@ -260,7 +260,7 @@ record ValueView(
   void print(Terminal terminal) {
     String style =
         switch (state()) {
-          case FRESH -> outdatedBy().isEmpty() ? "fg(green),bold" : "fg(yellow),bold";
+          case FRESH -> invalidatedTags().isEmpty() ? "fg(green),bold" : "fg(yellow),bold";
           case STALE -> "fg(yellow),bold";
           case MISSING -> "bold";
           case UNREADABLE -> "fg(red),bold";

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class Callers {
   private final Instruction.StartRound round;
   private final CacheReader reader;
-  private final Consumer<WorkerMessage> messages;
+  private final Consumer<WorkerMessage> messageSender;
   private final Consumer<WorkerMessage.TimelineEvent> timeline;
   private final Consumer<List<WorkerMessage.ReadResult>> whenDone;
   private final AtomicInteger startedCallers = new AtomicInteger();
@@ -30,19 +30,19 @@ final class Callers {
   /**
    * Creates the callers.
    *
-   * @param messages receives {@link WorkerMessage.ReadsStarted}
+   * @param messageSender receives {@link WorkerMessage.ReadsStarted}
    * @param timeline receives events for the lab's timeline
    * @param whenDone receives all results after the last caller has finished
    */
   Callers(
       Instruction.StartRound round,
       CacheReader reader,
-      Consumer<WorkerMessage> messages,
+      Consumer<WorkerMessage> messageSender,
       Consumer<WorkerMessage.TimelineEvent> timeline,
       Consumer<List<WorkerMessage.ReadResult>> whenDone) {
     this.round = round;
     this.reader = reader;
-    this.messages = messages;
+    this.messageSender = messageSender;
     this.timeline = timeline;
     this.whenDone = whenDone;
     this.activeCallers = new AtomicInteger(round.callers());
@@ -51,7 +51,7 @@ final class Callers {
   void start(ExecutorService threads) {
     for (int i = 0; i < round.callers(); i++) {
       int caller = i;
-      threads.execute(() -> call(caller));
+      threads.execute(() -> runCaller(caller));
     }
   }
 
@@ -60,7 +60,7 @@ final class Callers {
     stopped.set(true);
   }
 
-  private void call(int caller) {
+  private void runCaller(int caller) {
     try {
       if (round.fixedRate() == null) {
         readSimultaneously();
@@ -81,7 +81,7 @@ final class Callers {
     WallClock.sleepUntil(round.startAtMicros());
     long requestedMicros = WallClock.micros();
     if (startedCallers.incrementAndGet() == round.callers()) {
-      messages.accept(new WorkerMessage.ReadsStarted(round.round()));
+      messageSender.accept(new WorkerMessage.ReadsStarted(round.round()));
     }
     readResults.add(read(requestedMicros));
     for (int reads = 1;

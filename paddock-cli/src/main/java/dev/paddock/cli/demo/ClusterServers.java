@@ -52,7 +52,7 @@ final class ClusterServers implements LocalServers.WithFailover, LocalServers.Wi
   }
 
   @Override
-  public void restore() {
+  public void restartKilledServers() {
     LocalServers.wrapFailures(
         () -> {
           cluster.nodes().stream()

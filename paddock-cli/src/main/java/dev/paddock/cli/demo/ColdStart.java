@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ColdStart(Variant variant, @Nullable Integer processes) implements Experiment {
   static final String NAME = "cold-start";
-  static final int KEYS = 4000;
-  static final int CALLERS = 50;
+  static final int KEY_COUNT = 4000;
+  static final int CALLERS_PER_PROCESS = 50;
   static final int LOAD_LIMIT = 16;
   static final long LOAD_MILLIS = 20;
   static final long LEASE_MILLIS = 3000;
@@ -69,7 +69,10 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   @Override
   public Settings effectiveSettings(Settings given) {
     return given.withFixedSizes(
-        processes == null ? given.processes() : processes, CALLERS, LOAD_MILLIS, LEASE_MILLIS);
+        processes == null ? given.processes() : processes,
+        CALLERS_PER_PROCESS,
+        LOAD_MILLIS,
+        LEASE_MILLIS);
   }
 
   @Override
@@ -112,7 +115,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   public RunResult run(ExperimentContext context) throws InterruptedException {
     Settings settings = context.settings();
     CacheSpec spec = context.cacheSpec(name() + "-" + settings.processes());
-    int reads = (KEYS + settings.totalCallers() - 1) / settings.totalCallers();
+    int reads = (KEY_COUNT + settings.totalCallers() - 1) / settings.totalCallers();
     if (variant == Variant.KILLED) {
       context.blockLoads();
     } else {
@@ -120,7 +123,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     }
     context.stopCountingCommands();
     Round round = context.readRepeatedly(strategy(), spec, reads);
-    Kill kill = variant == Variant.KILLED ? kill(context, spec, round) : null;
+    Kill kill = variant == Variant.KILLED ? killBusiestProcess(context, spec, round) : null;
     Round.Result result = round.await();
 
     List<Load> loads = kill == null ? context.loads(spec) : context.loads(spec, kill.deadMicros());
@@ -147,7 +150,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
    * Kills the process with the most permits and measures how soon they are reused. Blocked loads
    * hold every permit, so each new load proves that one was freed.
    */
-  private static Kill kill(ExperimentContext context, CacheSpec spec, Round round)
+  private static Kill killBusiestProcess(ExperimentContext context, CacheSpec spec, Round round)
       throws InterruptedException {
     context.awaitLoadStart(spec, LOAD_LIMIT);
     round.awaitReadsStarted();

@@ -27,8 +27,8 @@ record ColdStartStats(
     @Nullable Permits killed,
     @Nullable String missedTarget) {
 
-  static final long ALLOWED_PER_SECOND = ColdStart.LOAD_LIMIT * 1000 / ColdStart.LOAD_MILLIS;
-  private static final int TARGET_PERCENT = 80;
+  static final long MAX_LOADS_PER_SECOND = ColdStart.LOAD_LIMIT * 1000 / ColdStart.LOAD_MILLIS;
+  private static final int THROUGHPUT_TARGET_PERCENT = 80;
 
   /**
    * The time allowed for a surviving process to take over an expired permit, which needs a round
@@ -37,7 +37,10 @@ record ColdStartStats(
   private static final long HANDOVER_MILLIS = 100;
 
   static final String THROUGHPUT_TARGET =
-      TARGET_PERCENT + " % of the " + ALLOWED_PER_SECOND + " loads/s that the limit allows";
+      THROUGHPUT_TARGET_PERCENT
+          + " % of the "
+          + MAX_LOADS_PER_SECOND
+          + " loads/s that the limit allows";
   static final String PERMIT_REUSE_TARGET =
       "permits in use again within one lease ("
           + ColdStart.LEASE_MILLIS
@@ -62,9 +65,9 @@ record ColdStartStats(
     long first = loads.stream().mapToLong(Load::beganMicros).min().orElse(0);
     long last = loads.stream().mapToLong(Load::endedMicros).max().orElse(0);
     long perSecond = loads.size() * TimeUnit.SECONDS.toMicros(1) / Math.max(1, last - first);
-    long percent = 100 * perSecond / ALLOWED_PER_SECOND;
+    long percent = 100 * perSecond / MAX_LOADS_PER_SECOND;
     String missed = null;
-    if (variant == ColdStart.Variant.LIMITED && percent < TARGET_PERCENT) {
+    if (variant == ColdStart.Variant.LIMITED && percent < THROUGHPUT_TARGET_PERCENT) {
       missed = THROUGHPUT_TARGET;
     } else if (killed != null && killed.returnMillis() > ColdStart.LEASE_MILLIS + HANDOVER_MILLIS) {
       missed = PERMIT_REUSE_TARGET;
@@ -98,7 +101,7 @@ record ColdStartStats(
 
   String describe() {
     return (killed == null
-            ? loadsPerSecond + " loads/s, " + throughputPercent + " % of " + ALLOWED_PER_SECOND
+            ? loadsPerSecond + " loads/s, " + throughputPercent + " % of " + MAX_LOADS_PER_SECOND
             : "the killed process's "
                 + killed.permits()
                 + " permits were in use again after "

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * and between servers are ignored, because they cost the client no round trip.
  */
 final class CommandCounter implements AutoCloseable {
-  private static final long CATCH_UP_SECONDS = 10;
+  private static final long MONITOR_OUTPUT_TIMEOUT_SECONDS = 10;
 
   /** Matches a MONITOR line and captures the client and the command. */
   private static final Pattern MONITOR_LINE =
@@ -191,9 +191,9 @@ final class CommandCounter implements AutoCloseable {
   }
 
   /** Reconnects if necessary and resets the count. */
-  void begin() throws InterruptedException {
+  void startCounting() throws InterruptedException {
     refreshMonitors();
-    requireConnected(catchUp());
+    requireConnected(awaitMonitorOutput());
     lock.lock();
     try {
       count = 0;
@@ -202,18 +202,21 @@ final class CommandCounter implements AutoCloseable {
     }
   }
 
-  /** Returns the number of commands since {@link #begin()}. Throws if some may have been missed. */
-  long end() throws InterruptedException {
-    requireConnected(catchUp());
+  /**
+   * Returns the number of commands since {@link #startCounting()}. Throws if some may have been
+   * missed.
+   */
+  long awaitCount() throws InterruptedException {
+    requireConnected(awaitMonitorOutput());
     return count();
   }
 
   /**
-   * Like {@link #end()}, but tolerates the loss of the killed server (host:port). Returns null if
-   * another server also disconnected, which happens when Sentinel promotes it.
+   * Like {@link #awaitCount()}, but tolerates the loss of the killed server (host:port). Returns
+   * null if another server also disconnected, which happens when Sentinel promotes it.
    */
-  @Nullable Long endAfterKill(String killed) throws InterruptedException {
-    return Set.of(killed).containsAll(catchUp()) ? count() : null;
+  @Nullable Long awaitCountAfterKill(String killed) throws InterruptedException {
+    return Set.of(killed).containsAll(awaitMonitorOutput()) ? count() : null;
   }
 
   private long count() {
@@ -235,7 +238,7 @@ final class CommandCounter implements AutoCloseable {
   }
 
   /** Waits for all pending MONITOR output, and returns the servers that have disconnected. */
-  private Set<String> catchUp() throws InterruptedException {
+  private Set<String> awaitMonitorOutput() throws InterruptedException {
     Map<String, MonitoredServer> all;
     long mark;
     lock.lock();
@@ -248,7 +251,7 @@ final class CommandCounter implements AutoCloseable {
     all.forEach((address, server) -> sendMarker(address, server, mark));
     lock.lock();
     try {
-      long left = TimeUnit.SECONDS.toNanos(CATCH_UP_SECONDS);
+      long left = TimeUnit.SECONDS.toNanos(MONITOR_OUTPUT_TIMEOUT_SECONDS);
       for (Map.Entry<String, MonitoredServer> each : all.entrySet()) {
         MonitoredServer server = each.getValue();
         while (server.lastMarkerSeen < mark && !server.disconnected) {
@@ -276,7 +279,7 @@ final class CommandCounter implements AutoCloseable {
     }
   }
 
-  /** Disconnects from the servers until the next {@link #begin()}. */
+  /** Disconnects from the servers until the next {@link #startCounting()}. */
   void suspend() {
     List<MonitoredServer> all;
     lock.lock();

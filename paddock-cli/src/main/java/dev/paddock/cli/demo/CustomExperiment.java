@@ -126,7 +126,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
       return finish(context, spec, round, effects);
     } finally {
       if (fault == Fault.FAILOVER) {
-        context.restore(context.serversWithFailover());
+        context.restartKilledServers(context.serversWithFailover());
       }
     }
   }
@@ -207,7 +207,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
       throws InterruptedException {
     Settings settings = context.settings();
     if (isLockOnly()) {
-      pause(LockContention.DURATION_IN_LOADS * settings.loadMillis());
+      pause(LockContention.DURATION_IN_LOAD_TIMES * settings.loadMillis());
       round.stop();
     }
     Round.Result result = round.await();

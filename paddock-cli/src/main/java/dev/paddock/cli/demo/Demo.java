@@ -143,13 +143,13 @@ final class Demo implements AutoCloseable {
    * earlier runs.
    */
   Row run(Experiment experiment, Settings sizes) throws IOException, InterruptedException {
-    resize(experiment.effectiveSettings(sizes));
+    applySettings(experiment.effectiveSettings(sizes));
     runCount++;
     warmUps = WarmUp.of(List.of(experiment), settings);
-    return repeat(experiment);
+    return runRepetitions(experiment);
   }
 
-  private void resize(Settings sizes) {
+  private void applySettings(Settings sizes) {
     settings = sizes;
     pool.shrinkTo(sizes.processes());
   }
@@ -162,11 +162,11 @@ final class Demo implements AutoCloseable {
     startMissingWorkers();
     for (int i = 0; i < experiments.size(); i++) {
       Experiment experiment = experiments.get(i);
-      resize(experiment.effectiveSettings(given));
+      applySettings(experiment.effectiveSettings(given));
       progress.printf("[%d/%d] %s ", i + 1, experiments.size(), experiment.name());
       progress.flush();
       long startNanos = System.nanoTime();
-      Row row = repeat(experiment);
+      Row row = runRepetitions(experiment);
       progress.printf(
           Locale.ROOT,
           "%s (%.1f s)%n",
@@ -177,7 +177,7 @@ final class Demo implements AutoCloseable {
     return rows;
   }
 
-  private Row repeat(Experiment experiment) throws IOException, InterruptedException {
+  private Row runRepetitions(Experiment experiment) throws IOException, InterruptedException {
     int met = 0;
     RunResult shown = null;
     for (int n = 1; n <= settings.repeat(); n++) {
@@ -279,7 +279,7 @@ final class Demo implements AutoCloseable {
         throw new InterruptedException("the demo is shutting down");
       }
       // The workers are in an unknown state, so replace them.
-      pool.destroy();
+      pool.killAllWithoutWaiting();
       return RunResult.aborted(String.valueOf(e.getMessage()));
     }
   }
@@ -337,7 +337,7 @@ final class Demo implements AutoCloseable {
   private void closeAtExit() {
     WorkerPool workers = poolToKill;
     if (workers != null) {
-      workers.kill();
+      workers.killAllAndShutDown();
     }
     if (settings.redisUri() != null) {
       closeAll();

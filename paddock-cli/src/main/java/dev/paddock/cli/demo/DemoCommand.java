@@ -74,7 +74,7 @@ public final class DemoCommand implements Callable<Integer> {
   private static final Duration BASE_TIMEOUT = Duration.ofSeconds(60);
 
   /** The part of an experiment's timeout that scales with the load time, as a multiple of it. */
-  private static final int TIMEOUT_IN_LOADS = 30;
+  private static final int TIMEOUT_IN_LOAD_TIMES = 30;
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -185,7 +185,7 @@ public final class DemoCommand implements Callable<Integer> {
   }
 
   static Duration timeout(Settings settings) {
-    return BASE_TIMEOUT.plusMillis(TIMEOUT_IN_LOADS * settings.loadMillis());
+    return BASE_TIMEOUT.plusMillis(TIMEOUT_IN_LOAD_TIMES * settings.loadMillis());
   }
 
   /** Runs the experiments, prints the report to {@code out}, and returns the exit code. */

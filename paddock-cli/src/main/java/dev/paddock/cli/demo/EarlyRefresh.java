@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 record EarlyRefresh(boolean control) implements SteadyTraffic {
   static final int READS_PER_SECOND = 25;
   static final long TIME_TO_LIVE_MILLIS = 3000;
-  static final double REFRESH_AT = 0.75;
+  static final double REFRESH_AT_TTL_FRACTION = 0.75;
   private static final int EXPECTED_EXPIRIES =
       (int) (DURATION_SECONDS * 1000L / TIME_TO_LIVE_MILLIS);
 
@@ -33,7 +33,7 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
   public String summary() {
     return control
         ? "the control: Paddock without early refresh"
-        : "earlyRefreshAt(" + REFRESH_AT + ") reloads the key in the background";
+        : "earlyRefreshAt(" + REFRESH_AT_TTL_FRACTION + ") reloads the key in the background";
   }
 
   @Override

@@ -19,7 +19,7 @@ final class ExperimentContext {
   /** Enough time for an instruction to reach all workers and for their callers to get ready. */
   private static final long START_DELAY_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
 
-  private static final int WARM_UPS = 2;
+  private static final int WARM_UP_ROUNDS = 2;
 
   /** The timeline row for server faults. */
   static final String SERVERS_ROW = "servers";
@@ -106,9 +106,9 @@ final class ExperimentContext {
   }
 
   /** Restarts the killed servers and sends their new PIDs to the workers. */
-  void restore(LocalServers.WithFailover killed) {
+  void restartKilledServers(LocalServers.WithFailover killed) {
     try {
-      killed.restore();
+      killed.restartKilledServers();
     } finally {
       pool.updateServerPids(killed.pids());
     }
@@ -382,7 +382,7 @@ final class ExperimentContext {
   void warmUp(List<WarmUp> warmUps) throws InterruptedException {
     broadcast(new Instruction.ConfigureSource(1, false, false, false, false, 0));
     for (WarmUp each : warmUps) {
-      for (int i = 0; i < WARM_UPS; i++) {
+      for (int i = 0; i < WARM_UP_ROUNDS; i++) {
         CacheSpec spec = cacheSpec("warm-up-" + i + each.strategy());
         seedExpired(each.strategy(), spec);
         startRound(each.strategy(), spec, each.callers(), 1, false, each.timeoutMillis()).await();
@@ -399,17 +399,17 @@ final class ExperimentContext {
 
   void startCountingCommands() throws InterruptedException {
     if (commandCounter != null) {
-      commandCounter.begin();
+      commandCounter.startCounting();
     }
   }
 
   /** Returns the number of commands since {@link #startCountingCommands()}, or null if unknown. */
   @Nullable Long commandCount() throws InterruptedException {
-    return commandCounter == null ? null : commandCounter.end();
+    return commandCounter == null ? null : commandCounter.awaitCount();
   }
 
   /** Like {@link #commandCount()}, but tolerates the loss of the killed server (host:port). */
   @Nullable Long commandCountAfterKill(String killed) throws InterruptedException {
-    return commandCounter == null ? null : commandCounter.endAfterKill(killed);
+    return commandCounter == null ? null : commandCounter.awaitCountAfterKill(killed);
   }
 }

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 abstract class HandWrittenReader implements CacheReader {
   private static final long POLL_MILLIS = 40;
 
-  private static final String MISS = "Miss";
-  private static final String STORED = "Stored";
-  private static final String LOCK_TAKEN = "LockTaken";
-  private static final String LOCK_FREED = "LockFreed";
+  private static final String MISS_EVENT = "Miss";
+  private static final String STORED_EVENT = "Stored";
+  private static final String LOCK_TAKEN_EVENT = "LockTaken";
+  private static final String LOCK_FREED_EVENT = "LockFreed";
   private static final String RELEASE_SCRIPT =
       "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL',"
           + " KEYS[1]) end return 0";
@@ -66,14 +66,14 @@ abstract class HandWrittenReader implements CacheReader {
 
   final void store(CacheSpec spec, Leaderboard value) {
     redis.psetex(valueKey(spec), CacheSpec.TIME_TO_LIVE_MILLIS, Json.write(value));
-    database.addToTimeline(spec, STORED, null);
+    database.addToTimeline(spec, STORED_EVENT, null);
   }
 
   final boolean tryLock(CacheSpec spec, String token) {
     boolean taken =
         "OK".equals(redis.set(lockKey(spec), token, SetArgs.Builder.nx().px(spec.leaseMillis())));
     if (taken) {
-      database.addToTimeline(spec, LOCK_TAKEN, spec.leaseMillis() + " ms");
+      database.addToTimeline(spec, LOCK_TAKEN_EVENT, spec.leaseMillis() + " ms");
     }
     return taken;
   }
@@ -83,11 +83,11 @@ abstract class HandWrittenReader implements CacheReader {
       Long freed =
           redis.eval(RELEASE_SCRIPT, ScriptOutputType.INTEGER, new String[] {lockKey(spec)}, token);
       database.addToTimeline(
-          spec, LOCK_FREED, freed == 1 ? "its own" : "kept: it has another owner");
+          spec, LOCK_FREED_EVENT, freed == 1 ? "its own" : "kept: it has another owner");
     } else {
       long freed = redis.del(lockKey(spec));
       database.addToTimeline(
-          spec, LOCK_FREED, freed == 1 ? "regardless of its owner" : "no lock existed");
+          spec, LOCK_FREED_EVENT, freed == 1 ? "regardless of its owner" : "no lock existed");
     }
   }
 
@@ -121,7 +121,7 @@ abstract class HandWrittenReader implements CacheReader {
     public Leaderboard read(CacheSpec spec, Deadline deadline) throws Exception {
       Leaderboard value = readCached(spec);
       if (value == null) {
-        database.addToTimeline(spec, MISS, null);
+        database.addToTimeline(spec, MISS_EVENT, null);
         value = database.load(spec);
         store(spec, value);
       }
@@ -154,7 +154,7 @@ abstract class HandWrittenReader implements CacheReader {
         // Another load may have finished since the read above.
         value = readCached(spec);
         if (value == null) {
-          database.addToTimeline(spec, MISS, null);
+          database.addToTimeline(spec, MISS_EVENT, null);
           value = database.load(spec);
           store(spec, value);
         }
@@ -198,7 +198,7 @@ abstract class HandWrittenReader implements CacheReader {
             // The previous holder may have stored a value since the read above.
             value = readCached(spec);
             if (value == null) {
-              database.addToTimeline(spec, MISS, null);
+              database.addToTimeline(spec, MISS_EVENT, null);
               value = database.load(spec);
               store(spec, value);
             }
@@ -233,14 +233,14 @@ abstract class HandWrittenReader implements CacheReader {
         if (redis.exists(lockKey(spec)) == 0) {
           TimeUnit.MILLISECONDS.sleep(RACE_WINDOW_MILLIS);
           redis.psetex(lockKey(spec), CacheSpec.TIME_TO_LIVE_MILLIS, "held");
-          database.addToTimeline(spec, LOCK_TAKEN, null);
+          database.addToTimeline(spec, LOCK_TAKEN_EVENT, null);
           try {
             value = database.load(spec);
             store(spec, value);
             return value;
           } finally {
             redis.del(lockKey(spec));
-            database.addToTimeline(spec, LOCK_FREED, null);
+            database.addToTimeline(spec, LOCK_FREED_EVENT, null);
           }
         }
         sleepWithJitter(POLL_MILLIS);
@@ -270,7 +270,7 @@ abstract class HandWrittenReader implements CacheReader {
           return value;
         }
         if (redis.setnx(lockKey(spec), "held")) {
-          database.addToTimeline(spec, LOCK_TAKEN, "no TTL");
+          database.addToTimeline(spec, LOCK_TAKEN_EVENT, "no TTL");
           messages.accept(new WorkerMessage.LockedWithoutTtl(spec.name()));
           // The coordinator kills this process now.
           while (deadline.hasTimeLeft()) {

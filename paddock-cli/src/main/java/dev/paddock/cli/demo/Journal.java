@@ -155,7 +155,7 @@ final class Journal {
         if (found != null) {
           return found;
         }
-        checkProgress(what);
+        throwIfFailedOrTimedOut(what);
         boolean inTime = wakeUp.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (!inTime) {
           deadlineNanos = System.nanoTime();
@@ -167,7 +167,7 @@ final class Journal {
   }
 
   /** Throws a {@link DemoException} if a process has failed or the time limit has passed. */
-  void checkProgress(String what) {
+  void throwIfFailedOrTimedOut(String what) {
     lock.lock();
     try {
       throwIfWorkerFailed(what);

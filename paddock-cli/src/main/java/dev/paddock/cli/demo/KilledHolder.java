@@ -25,7 +25,7 @@ final class KilledHolder implements Experiment {
   @Override
   public String expectedOutcome(Settings settings) {
     return "2 loads; all survivors answered within lease + load + polls, "
-        + Verdicts.killedLimitMillis(settings)
+        + Verdicts.maxWaitAfterKillMillis(settings)
         + " ms at most";
   }
 
@@ -67,6 +67,6 @@ final class KilledHolder implements Experiment {
             loads,
             result.readResults(),
             TimeUnit.MICROSECONDS.toMillis(lastMicros - killedMicros),
-            Verdicts.killedLimitMillis(settings)));
+            Verdicts.maxWaitAfterKillMillis(settings)));
   }
 }

@@ -86,7 +86,7 @@ final class KilledMaster implements Experiment {
               outdated,
               awayMillis));
     } finally {
-      context.restore(servers);
+      context.restartKilledServers(servers);
     }
   }
 }

@@ -24,7 +24,7 @@ interface LocalServers extends AutoCloseable {
     void awaitFailover();
 
     /** Restarts the killed servers and waits until the topology is stable. */
-    void restore();
+    void restartKilledServers();
   }
 
   interface WithSlots extends LocalServers {

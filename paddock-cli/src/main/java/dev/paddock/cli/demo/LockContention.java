@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LockContention implements Experiment {
   /** The duration of the experiment, as a multiple of the load time. */
-  static final int DURATION_IN_LOADS = 15;
+  static final int DURATION_IN_LOAD_TIMES = 15;
 
   private final String name;
   private final Strategy strategy;
@@ -68,7 +68,8 @@ final class LockContention implements Experiment {
     Round round = context.readUntilStopped(strategy, spec);
     WallClock.sleepUntil(
         round.startAtMicros()
-            + TimeUnit.MILLISECONDS.toMicros(DURATION_IN_LOADS * context.settings().loadMillis()));
+            + TimeUnit.MILLISECONDS.toMicros(
+                DURATION_IN_LOAD_TIMES * context.settings().loadMillis()));
     round.stop();
     Round.Result result = round.await();
     @Nullable Long commands = context.commandCount();

@@ -107,7 +107,7 @@ record Overload(boolean control) implements SteadyTraffic {
     context.awaitLoadStart(spec, 1);
     context.addToTimeline(TIMELINE_ROW, "Paused", "the source stalls");
     while (!round.isOver()) {
-      context.journal().checkProgress("answer for each caller");
+      context.journal().throwIfFailedOrTimedOut("answer for each caller");
       MILLISECONDS.sleep(TICK_MILLIS);
       for (Load load : context.loads(spec)) {
         if (processes.putIfAbsent(load.version(), load.process()) == null) {

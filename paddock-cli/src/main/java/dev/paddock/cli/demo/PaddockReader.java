@@ -32,7 +32,7 @@ final class PaddockReader implements CacheReader {
   private final ConcurrentMap<String, Cache<String, Leaderboard>> caches;
   private final Strategy strategy;
   private final String newKeyPrefix = ProcessHandle.current().pid() + "-";
-  private final AtomicLong newKeys = new AtomicLong();
+  private final AtomicLong newKeyCounter = new AtomicLong();
 
   PaddockReader(Paddock paddock, SimulatedDatabase database, String prefix) {
     this(paddock, database, prefix, new ConcurrentHashMap<>(), Strategy.PADDOCK_FRESH);
@@ -76,7 +76,8 @@ final class PaddockReader implements CacheReader {
                   ColdStart.LOAD_LIMIT,
                   Duration.ofMillis(spec.leaseMillis())));
       case PADDOCK_SHORT_TTL -> builder.jitter(0);
-      case PADDOCK_EARLY_REFRESH -> builder.jitter(0).earlyRefreshAt(EarlyRefresh.REFRESH_AT);
+      case PADDOCK_EARLY_REFRESH ->
+          builder.jitter(0).earlyRefreshAt(EarlyRefresh.REFRESH_AT_TTL_FRACTION);
       default -> builder;
     };
   }
@@ -110,7 +111,7 @@ final class PaddockReader implements CacheReader {
   public @Nullable Leaderboard read(CacheSpec spec, Deadline deadline) {
     Cache<String, Leaderboard> cache = cache(spec);
     if (strategy.readsNewKeys()) {
-      return cache.get(newKeyPrefix + newKeys.incrementAndGet());
+      return cache.get(newKeyPrefix + newKeyCounter.incrementAndGet());
     }
     if (strategy == Strategy.PADDOCK_STALE || hasShortTtl()) {
       return cache.get(CacheSpec.KEY);

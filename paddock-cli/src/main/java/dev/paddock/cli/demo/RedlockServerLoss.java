@@ -45,7 +45,7 @@ final class RedlockServerLoss implements Experiment {
   public String expectedOutcome(Settings settings) {
     return "the other 3 keep renewing it and refuse other clients; with 2 left, an"
         + " acquire fails within "
-        + limitMillis()
+        + maxFailedAcquireMillis()
         + " ms";
   }
 
@@ -53,7 +53,7 @@ final class RedlockServerLoss implements Experiment {
    * Returns the time allowed for a failing acquire: two command timeouts plus slack for a busy
    * machine.
    */
-  private static long limitMillis() {
+  private static long maxFailedAcquireMillis() {
     return 2 * COMMAND_TIMEOUT.toMillis() + Verdicts.SLACK_MILLIS;
   }
 
@@ -77,20 +77,20 @@ final class RedlockServerLoss implements Experiment {
       LettuceRedlock redlock =
           LettuceRedis.redlock(servers.stream().map(RedisServerProcess::uri).toList());
       redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
-      try (LeaseLock first = lock(redlock);
-          LeaseLock second = lock(redlock)) {
-        return TwoHolders.toResult(verdict(context, servers, first, second));
+      try (LeaseLock first = newLeaseLock(redlock);
+          LeaseLock second = newLeaseLock(redlock)) {
+        return TwoHolders.toResult(killServersAndEvaluate(context, servers, first, second));
       }
     } finally {
       servers.forEach(RedisServerProcess::close);
     }
   }
 
-  private static LeaseLock lock(LettuceRedlock redlock) {
+  private static LeaseLock newLeaseLock(LettuceRedlock redlock) {
     return LeaseLock.newBuilder().store(redlock).commandTimeout(COMMAND_TIMEOUT).build();
   }
 
-  private static Verdict verdict(
+  private static Verdict killServersAndEvaluate(
       ExperimentContext context,
       List<RedisServerProcess> servers,
       LeaseLock first,
@@ -138,7 +138,12 @@ final class RedlockServerLoss implements Experiment {
         refusedMillis < 0 ? "LeaseGranted" : "AcquireRefused",
         "with 2 of 5 servers left");
     return Verdicts.redlockServerLoss(
-        kept, outcome, lease.fencingToken(), next.fencingToken(), refusedMillis, limitMillis());
+        kept,
+        outcome,
+        lease.fencingToken(),
+        next.fencingToken(),
+        refusedMillis,
+        maxFailedAcquireMillis());
   }
 
   private static long millisSince(long nanos) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An experiment in which every load is invalidated before it can finish. */
 final class RepeatedInvalidation implements Experiment {
-  private static final int DURATION_IN_LOADS = 10;
+  private static final int DURATION_IN_LOAD_TIMES = 10;
 
   @Override
   public String name() {
@@ -44,7 +44,7 @@ final class RepeatedInvalidation implements Experiment {
     round.awaitReadsStarted();
     long stopMicros =
         round.startAtMicros()
-            + TimeUnit.MILLISECONDS.toMicros(DURATION_IN_LOADS * settings.loadMillis());
+            + TimeUnit.MILLISECONDS.toMicros(DURATION_IN_LOAD_TIMES * settings.loadMillis());
     boolean stopped = false;
     int process = 0;
     while (!round.isOver()) {

@@ -58,7 +58,7 @@ final class SentinelServers implements LocalServers.WithFailover {
   }
 
   @Override
-  public void restore() {
+  public void restartKilledServers() {
     LocalServers.wrapFailures(
         () -> {
           group.servers().stream()

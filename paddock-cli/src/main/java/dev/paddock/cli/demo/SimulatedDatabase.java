@@ -45,7 +45,7 @@ final class SimulatedDatabase {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final Condition connectionFreed = lock.newCondition();
-  private final Consumer<WorkerMessage> messages;
+  private final Consumer<WorkerMessage> messageSender;
   private final Consumer<WorkerMessage.TimelineEvent> timeline;
   private final long firstVersion;
   private final Set<Long> blockedLoads = new HashSet<>();
@@ -58,9 +58,9 @@ final class SimulatedDatabase {
 
   SimulatedDatabase(
       int process,
-      Consumer<WorkerMessage> messages,
+      Consumer<WorkerMessage> messageSender,
       Consumer<WorkerMessage.TimelineEvent> timeline) {
-    this.messages = messages;
+    this.messageSender = messageSender;
     this.timeline = timeline;
     this.firstVersion = (process + 1) * 1_000_000L;
   }
@@ -110,7 +110,7 @@ final class SimulatedDatabase {
     }
   }
 
-  void invalidationReturned(Instruction.InvalidationReturned instruction) {
+  void recordInvalidation(Instruction.InvalidationReturned instruction) {
     lock.lock();
     try {
       lastInvalidationMicros = Math.max(lastInvalidationMicros, instruction.beganMicros());
@@ -170,7 +170,7 @@ final class SimulatedDatabase {
     long version = nextVersion();
     long beganMicros = WallClock.micros();
     boolean failed = true;
-    messages.accept(
+    messageSender.accept(
         new WorkerMessage.LoadBegan(spec.name(), version, requestedMicros, beganMicros));
     try {
       Instruction.EndLoad end = awaitUnblocked(version);
@@ -181,7 +181,7 @@ final class SimulatedDatabase {
       }
       failed = awaitInvalidation(beganMicros).failing();
     } finally {
-      messages.accept(
+      messageSender.accept(
           new WorkerMessage.LoadEnded(spec.name(), version, WallClock.micros(), failed));
     }
     if (failed) {

@@ -28,7 +28,7 @@ final class StallMeter {
 
   private final Cache<String, String> probeCache;
   private final String prefix;
-  private final AtomicLong longestNanos = new AtomicLong();
+  private final AtomicLong longestStallNanos = new AtomicLong();
   private volatile @Nullable String key;
 
   StallMeter(Paddock paddock, String prefix) {
@@ -45,14 +45,14 @@ final class StallMeter {
 
   /** Starts a new measurement against the server that holds the cache's key. */
   void begin(CacheSpec spec) {
-    longestNanos.set(0);
+    longestStallNanos.set(0);
     key = "{" + HandWrittenReader.valueKey(prefix, spec) + "}";
   }
 
   /** Stops measuring and returns the longest stall since {@link #begin}, in milliseconds. */
   long end() {
     key = null;
-    return TimeUnit.NANOSECONDS.toMillis(longestNanos.get());
+    return TimeUnit.NANOSECONDS.toMillis(longestStallNanos.get());
   }
 
   private void measure() {
@@ -65,7 +65,7 @@ final class StallMeter {
         long now = System.nanoTime();
         if (probeKey != null) {
           long over = now - lastContact - TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
-          longestNanos.accumulateAndGet(over, Math::max);
+          longestStallNanos.accumulateAndGet(over, Math::max);
         }
         if (contacted) {
           lastContact = now;

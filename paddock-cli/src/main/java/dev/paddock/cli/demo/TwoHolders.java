@@ -35,8 +35,8 @@ final class TwoHolders implements Experiment {
   private static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
   private static final String FIRST_HOLDER = "first holder";
   private static final String SECOND_HOLDER = "second holder";
-  private static final byte[] FENCED = "fenced".getBytes(UTF_8);
-  private static final byte[] UNFENCED = "unfenced".getBytes(UTF_8);
+  private static final byte[] FENCED_KEY = "fenced".getBytes(UTF_8);
+  private static final byte[] UNFENCED_KEY = "unfenced".getBytes(UTF_8);
 
   @Override
   public String name() {
@@ -69,28 +69,28 @@ final class TwoHolders implements Experiment {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(1);
         RedisServerProcess resource = RedisServerProcess.start();
         ProtectedResource values = new ProtectedResource(resource);
-        LeaseLock first = lock(servers.primary())) {
+        LeaseLock first = newLeaseLock(servers.primary())) {
       RedisServerProcess replica = servers.replicas().get(0);
       servers.awaitSync();
       // Disconnect the replica, so that it receives neither the lease nor the fencing counter.
       replica.console().command("REPLICAOF", "127.0.0.1", "1");
       Lease old = acquire(first);
-      context.addToTimeline(FIRST_HOLDER, "LeaseGranted", token(old));
+      context.addToTimeline(FIRST_HOLDER, "LeaseGranted", describeToken(old));
       servers.primary().kill();
       context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "the primary");
       replica.console().command("REPLICAOF", "NO", "ONE");
       context.addToTimeline(
           ExperimentContext.SERVERS_ROW, "Promoted", "a replica without the lease");
-      try (LeaseLock second = lock(replica);
+      try (LeaseLock second = newLeaseLock(replica);
           Lease next = acquire(second)) {
-        context.addToTimeline(SECOND_HOLDER, "LeaseGranted", token(next));
+        context.addToTimeline(SECOND_HOLDER, "LeaseGranted", describeToken(next));
         boolean both = old.isValid() && next.isValid();
         boolean accepted = values.write(next, "new").accepted();
         context.addToTimeline(
-            SECOND_HOLDER, accepted ? "WriteAccepted" : "WriteRefused", token(next));
+            SECOND_HOLDER, accepted ? "WriteAccepted" : "WriteRefused", describeToken(next));
         FenceOutcome late = values.write(old, "stale");
         context.addToTimeline(
-            FIRST_HOLDER, late.accepted() ? "WriteAccepted" : "WriteRefused", token(old));
+            FIRST_HOLDER, late.accepted() ? "WriteAccepted" : "WriteRefused", describeToken(old));
         return toResult(
             Verdicts.twoHolders(
                 both,
@@ -98,18 +98,18 @@ final class TwoHolders implements Experiment {
                 next.fencingToken(),
                 accepted,
                 late,
-                values.get(FENCED),
-                values.get(UNFENCED)));
+                values.get(FENCED_KEY),
+                values.get(UNFENCED_KEY)));
       }
     }
   }
 
-  private static LeaseLock lock(RedisServerProcess server) {
+  private static LeaseLock newLeaseLock(RedisServerProcess server) {
     // The server is local, so a slow connection only means that the machine is busy.
     return LeaseLock.newBuilder().store(server.uri()).connectTimeout(CONNECT_TIMEOUT).build();
   }
 
-  private static String token(Lease lease) {
+  private static String describeToken(Lease lease) {
     return "fencing token " + lease.fencingToken();
   }
 
@@ -137,8 +137,8 @@ final class TwoHolders implements Experiment {
 
     FenceOutcome write(Lease lease, String value) {
       byte[] bytes = value.getBytes(UTF_8);
-      connection.sync().set(UNFENCED, bytes);
-      return FencedWrites.send(connection.async(), FencedWrite.set(FENCED, bytes, null, lease))
+      connection.sync().set(UNFENCED_KEY, bytes);
+      return FencedWrites.send(connection.async(), FencedWrite.set(FENCED_KEY, bytes, null, lease))
           .toCompletableFuture()
           .join();
     }

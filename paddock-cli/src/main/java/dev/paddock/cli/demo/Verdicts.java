@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * callers all start well within one load time.
  */
 final class Verdicts {
-  static final int UNPROTECTED_PERCENT = 80;
+  static final int MIN_UNPROTECTED_LOAD_PERCENT = 80;
 
   /** Added to time limits to allow for a busy machine. */
   static final long SLACK_MILLIS = 3000;
@@ -29,7 +29,7 @@ final class Verdicts {
   private Verdicts() {}
 
   static int minUnprotectedLoads(int callers) {
-    return (callers * UNPROTECTED_PERCENT + 99) / 100;
+    return (callers * MIN_UNPROTECTED_LOAD_PERCENT + 99) / 100;
   }
 
   static Verdict unprotected(int callers, int loads) {
@@ -84,10 +84,10 @@ final class Verdicts {
 
   /** Returns the maximum number of concurrent loads if each lock lasts its full lease. */
   static int maxConcurrentHolders(List<Load> loads, long leaseMillis) {
-    return (int) (longestMicros(loads) / (leaseMillis * 1000)) + 1;
+    return (int) (longestLoadMicros(loads) / (leaseMillis * 1000)) + 1;
   }
 
-  private static long longestMicros(List<Load> loads) {
+  private static long longestLoadMicros(List<Load> loads) {
     return loads.stream().mapToLong(Load::elapsedSinceRequestMicros).max().orElse(0);
   }
 
@@ -114,7 +114,7 @@ final class Verdicts {
             + "; "
             + Statistics.peakConcurrency(loads)
             + " concurrent, where the longest load ("
-            + TimeUnit.MICROSECONDS.toMillis(longestMicros(loads))
+            + TimeUnit.MICROSECONDS.toMillis(longestLoadMicros(loads))
             + " ms) allows "
             + overlap);
   }
@@ -159,7 +159,7 @@ final class Verdicts {
             + " waited");
   }
 
-  static long killedLimitMillis(Settings settings) {
+  static long maxWaitAfterKillMillis(Settings settings) {
     return settings.leaseMillis() + settings.loadMillis() + SLACK_MILLIS;
   }
 

@@ -206,7 +206,7 @@ public final class WorkerCommand implements Callable<Integer> {
       } else if (instruction instanceof Instruction.EndLoad end) {
         database.endLoad(end);
       } else if (instruction instanceof Instruction.InvalidationReturned returned) {
-        database.invalidationReturned(returned);
+        database.recordInvalidation(returned);
       } else if (instruction instanceof Instruction.StartRound run) {
         start(run);
       } else if (instruction instanceof Instruction.StopRound stop) {

@@ -101,18 +101,18 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  void destroy() {
+  void killAllWithoutWaiting() {
     workers().forEach(WorkerProcess::destroy);
     workers.clear();
   }
 
   /** Kills all workers, waits for them to exit, and prevents new ones from starting. */
-  void kill() {
+  void killAllAndShutDown() {
     startLock.lock();
     try {
       killed = true;
       List<WorkerProcess> ending = workers();
-      destroy();
+      killAllWithoutWaiting();
       ending.forEach(WorkerProcess::awaitExit);
     } finally {
       startLock.unlock();

@@ -33,18 +33,18 @@ final class WorkerProcess {
             "worker",
             new ChildJvm.Listener() {
               @Override
-              public void line(String line) {
+              public void onLine(String line) {
                 journal.add(number, Json.read(line, WorkerMessage.class));
               }
 
               @Override
-              public void garbled(String message) {
+              public void onReadFailure(String message) {
                 journal.add(
                     number, new WorkerMessage.Failed("its reports can't be read: " + message));
               }
 
               @Override
-              public void gone() {
+              public void onUnexpectedEnd() {
                 journal.add(number, new WorkerMessage.Exited());
               }
             },
@@ -64,7 +64,7 @@ final class WorkerProcess {
 
   void send(Instruction instruction) {
     try {
-      process.say(Json.write(instruction));
+      process.sendLine(Json.write(instruction));
     } catch (IOException e) {
       throw new DemoException("cannot send to process " + number + ": " + e.getMessage(), e);
     }
@@ -87,12 +87,12 @@ final class WorkerProcess {
   }
 
   void requestExit() {
-    process.sayGoodbye(Json.write(new Instruction.Exit()));
+    process.requestExit(Json.write(new Instruction.Exit()));
   }
 
   /** Waits for the worker to exit, and kills it if that takes too long. */
   void awaitExit() {
-    process.awaitEnd();
+    process.awaitExitOrKill();
   }
 
   void destroy() {

@@ -15,7 +15,7 @@ enum Workload {
   CONTENTION(
       "Lock contention (different workload)",
       "No cache: callers keep asking for one lock for "
-          + LockContention.DURATION_IN_LOADS
+          + LockContention.DURATION_IN_LOAD_TIMES
           + " load times, and every holder loads. Compare these only with each other."),
   LEASES("Distributed locks", "No cache and no loads: a lease is held while servers fail."),
   HOT_KEY(
@@ -44,9 +44,9 @@ enum Workload {
           + " s."),
   COLD_START(
       "Cold start",
-      ColdStart.CALLERS
+      ColdStart.CALLERS_PER_PROCESS
           + " callers in each process read "
-          + ColdStart.KEYS
+          + ColdStart.KEY_COUNT
           + " different uncached keys in all. A load takes "
           + ColdStart.LOAD_MILLIS
           + " ms. The limit is "

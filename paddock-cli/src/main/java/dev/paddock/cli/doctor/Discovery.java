@@ -49,7 +49,7 @@ final class Discovery {
   private final Terminal terminal;
   private final ServerChecks checks;
   private final LettuceServers servers;
-  private final Map<RedisURI, ConnectedServer> connected = new LinkedHashMap<>();
+  private final Map<RedisURI, ConnectedServer> connectedServers = new LinkedHashMap<>();
 
   /** A server's role, which determines the severity and the advice if it is unreachable. */
   private enum ServerRole {
@@ -93,7 +93,7 @@ final class Discovery {
   /** Returns the servers that answered. */
   List<ConnectedServer> run() {
     findServers();
-    return List.copyOf(connected.values());
+    return List.copyOf(connectedServers.values());
   }
 
   private void findServers() {
@@ -365,7 +365,7 @@ final class Discovery {
               connection,
               new ServerInfo(
                   address, info, config, clock, null, List.of(), countCachedScripts(connection)));
-      ConnectedServer before = connected.putIfAbsent(uri, one);
+      ConnectedServer before = connectedServers.putIfAbsent(uri, one);
       if (before != null) {
         checks.fault("redlock", address, "it is listed twice", "list each server only once");
       }

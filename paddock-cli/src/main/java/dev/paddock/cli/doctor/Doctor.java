@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 final class Doctor {
   private static final long DRIFT_INTERVAL_MILLIS = 250;
   private static final int WARM_UP_PINGS = 10;
-  private static final long PING_NANOS_MAX = Duration.ofSeconds(5).toNanos();
+  private static final long LATENCY_TEST_MAX_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**
    * The doctor's options.
@@ -60,7 +60,7 @@ final class Doctor {
   private final Settings settings;
   private final Terminal terminal;
   private final ServerChecks checks;
-  private final List<ConnectedServer> connected;
+  private final List<ConnectedServer> connectedServers;
 
   private Doctor(Settings settings, Terminal terminal, LettuceServers servers) {
     this.settings = settings;
@@ -72,7 +72,7 @@ final class Doctor {
             settings.usesLeases(),
             settings.address().isRedlock(),
             settings.commandTimeout());
-    this.connected = new Discovery(settings, terminal, checks, servers).run();
+    this.connectedServers = new Discovery(settings, terminal, checks, servers).run();
   }
 
   /** Discovers the servers and, unless only the ACL is wanted, checks them. */
@@ -84,7 +84,7 @@ final class Doctor {
       if (!aclOnly) {
         doctor.check();
       }
-      return new Result(doctor.checks.findings(), doctor.acl(), !doctor.connected.isEmpty());
+      return new Result(doctor.checks.findings(), doctor.acl(), !doctor.connectedServers.isEmpty());
     } finally {
       terminal.endProgress();
     }
@@ -102,25 +102,25 @@ final class Doctor {
     if (uri.getClientName() != null) {
       features.add(Feature.CLIENT_NAME);
     }
-    if (connected.stream().anyMatch(server -> server.facts().isCluster())) {
+    if (connectedServers.stream().anyMatch(server -> server.facts().isCluster())) {
       features.add(Feature.CLUSTER);
     }
     boolean redis6 =
-        connected.stream()
+        connectedServers.stream()
             .anyMatch(server -> server.facts().infoText("redis_version").startsWith("6."));
     return new Acl(features, settings.acl().prefixes(), !redis6);
   }
 
   private void check() throws InterruptedException {
     List<ConnectedServer> complete = new ArrayList<>();
-    for (ConnectedServer server : connected) {
+    for (ConnectedServer server : connectedServers) {
       complete.add(
           new ConnectedServer(server.address(), server.connection(), measureLatency(server)));
     }
     awaitDriftInterval(complete);
     List<ServerInfo> facts = new ArrayList<>();
     for (ConnectedServer server : complete) {
-      ServerInfo node = withLaterClock(server);
+      ServerInfo node = takeSecondClockReading(server);
       facts.add(node);
       checks.checkVersion(node);
       checks.checkRole(node, !mustBePrimary(server));
@@ -144,7 +144,7 @@ final class Doctor {
       checks.checkDuplicates(facts);
       checkRedlockVotes();
     }
-    if (!settings.readOnly() && !connected.isEmpty()) {
+    if (!settings.readOnly() && !connectedServers.isEmpty()) {
       tryOperations();
     }
   }
@@ -166,7 +166,7 @@ final class Doctor {
                     finding.check().equals("redlock") && finding.level() != Finding.Level.OK);
     if (settings.usesLeases() && !degradedRedlock) {
       var primaries =
-          connected.stream()
+          connectedServers.stream()
               .filter(server -> !server.facts().isReplica())
               .map(ConnectedServer::connection)
               .toList();
@@ -202,7 +202,7 @@ final class Doctor {
         if (i % 10 == 0) {
           terminal.progress(server.address() + ": PING " + i + " of " + settings.pings());
         }
-        if (System.nanoTime() - begin > PING_NANOS_MAX) {
+        if (System.nanoTime() - begin > LATENCY_TEST_MAX_NANOS) {
           break;
         }
       }
@@ -240,7 +240,7 @@ final class Doctor {
     }
   }
 
-  private ServerInfo withLaterClock(ConnectedServer server) {
+  private ServerInfo takeSecondClockReading(ConnectedServer server) {
     ServerInfo facts = server.facts();
     ClockReading later = null;
     try {

@@ -49,7 +49,7 @@ enum Feature {
   /**
    * The features that {@code --for} adds to the defaults. Naming any other replaces the defaults.
    */
-  private static final Set<Feature> ADDITIONS =
+  private static final Set<Feature> ADD_ON_FEATURES =
       Set.of(SENTINEL, CLUSTER, DATABASE, CLIENT_NAME, TOOLS);
 
   final String rules;
@@ -68,7 +68,7 @@ enum Feature {
     for (String name : names) {
       chosen.addAll(byName(name.strip().toLowerCase(Locale.ROOT)));
     }
-    if (ADDITIONS.containsAll(chosen)) {
+    if (ADD_ON_FEATURES.containsAll(chosen)) {
       chosen.addAll(defaults);
     }
     if (chosen.contains(OUTBOX)) {

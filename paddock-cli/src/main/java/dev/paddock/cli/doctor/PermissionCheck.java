@@ -66,7 +66,7 @@ final class PermissionCheck {
   private final StatefulRedisConnection<byte[], byte[]> connection;
   private final Acl acl;
   private final boolean readOnly;
-  private final String name = Trial.NAME + ":" + UUID.randomUUID();
+  private final String probeKeySuffix = Trial.NAME + ":" + UUID.randomUUID();
 
   PermissionCheck(StatefulRedisConnection<byte[], byte[]> connection, Acl acl, boolean readOnly) {
     this.connection = connection;
@@ -100,14 +100,17 @@ final class PermissionCheck {
               : "commands, keys and channels are allowed");
     }
     return new Finding(
-        missing.stream().map(this::level).max(Comparator.naturalOrder()).orElseThrow(),
+        missing.stream()
+            .map(this::severityOfMissingRule)
+            .max(Comparator.naturalOrder())
+            .orElseThrow(),
         "permissions",
         address,
         "the user lacks " + String.join(" ", missing),
         "grant these with ACL SETUSER, or set --prefix and --for to what the application uses");
   }
 
-  private Finding.Level level(String rule) {
+  private Finding.Level severityOfMissingRule(String rule) {
     if (rule.startsWith("~pdk:probe:")
         || rule.startsWith("~pdk:changes:")
         || rule.contains("pdk:adopted:signal:")) {
@@ -125,10 +128,13 @@ final class PermissionCheck {
     String subject = template.substring(1);
     if (template.startsWith("+")) {
       return isCommandDenied(
-          subject, subject.startsWith("eval") ? "pdk:probe:{0}" : "pdk:lease:{0}:" + prefix + name);
+          subject,
+          subject.startsWith("eval")
+              ? "pdk:probe:{0}"
+              : "pdk:lease:{0}:" + prefix + probeKeySuffix);
     }
     String example =
-        subject.replace("{*}", "{0}").replace("PREFIX", "").replace("*", prefix + name);
+        subject.replace("{*}", "{0}").replace("PREFIX", "").replace("*", prefix + probeKeySuffix);
     return template.startsWith("&")
         ? isPatternDenied("publish", example)
         : isPatternDenied("pttl", example) || isPatternDenied("pexpire", example);
@@ -148,10 +154,10 @@ final class PermissionCheck {
    * Returns the error, if any.
    */
   private String probeIncr(String key) {
-    if (readOnly || !errorOf("set", List.of(key, "x", "PX", "60000")).isEmpty()) {
+    if (readOnly || !sendAndGetError("set", List.of(key, "x", "PX", "60000")).isEmpty()) {
       return "";
     }
-    String error = errorOf("incr", List.of(key));
+    String error = sendAndGetError("incr", List.of(key));
     probe("del", key);
     return error;
   }
@@ -163,7 +169,7 @@ final class PermissionCheck {
             : WRITE_PROBES.get(command);
     return arguments == null
         ? ""
-        : errorOf(
+        : sendAndGetError(
             command,
             Arrays.stream(arguments.split(" ", -1))
                 .filter(word -> !word.isEmpty())
@@ -171,7 +177,7 @@ final class PermissionCheck {
                 .toList());
   }
 
-  private String errorOf(String command, List<String> arguments) {
+  private String sendAndGetError(String command, List<String> arguments) {
     try {
       RawCommands.send(connection, command, arguments);
       return "";

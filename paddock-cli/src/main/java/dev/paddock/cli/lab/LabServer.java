@@ -193,7 +193,7 @@ final class LabServer implements AutoCloseable {
       exchange.getResponseHeaders().set("Content-Type", "text/event-stream; charset=utf-8");
       exchange.sendResponseHeaders(200, 0);
       OutputStream out = exchange.getResponseBody();
-      List<String> lines = run.next(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
+      List<String> lines = run.awaitEvents(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       while (lines != null) {
         known += lines.size();
         String event =
@@ -202,7 +202,7 @@ final class LabServer implements AutoCloseable {
                 : "id: " + known + "\ndata: [" + String.join(",", lines) + "]\n\n";
         out.write(event.getBytes(UTF_8));
         out.flush();
-        lines = run.next(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
+        lines = run.awaitEvents(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       }
       // Close before releasing the permit, because close() treats a free permit as a finished
       // stream.

@@ -18,7 +18,7 @@ final class Run {
    * The number of events after which a run drops timeline events, because the page cannot draw
    * more. One "cut" event marks the point.
    */
-  static final int LINES_MAX = 200_000;
+  static final int MAX_EVENTS = 200_000;
 
   private static final String TRUNCATED_EVENT = "{\"t\":\"cut\"}";
   private static final String STOPPED_EVENT = "{\"t\":\"stopped\"}";
@@ -53,11 +53,11 @@ final class Run {
     try {
       // Only timeline events may be dropped, never the result.
       boolean mark = line.startsWith("{\"t\":\"mark\"");
-      if (finished || (mark && lines.size() > LINES_MAX)) {
+      if (finished || (mark && lines.size() > MAX_EVENTS)) {
         return;
       }
       hasResult |= line.startsWith("{\"t\":\"row\"");
-      lines.add(mark && lines.size() == LINES_MAX ? TRUNCATED_EVENT : line);
+      lines.add(mark && lines.size() == MAX_EVENTS ? TRUNCATED_EVENT : line);
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -148,7 +148,8 @@ final class Run {
    * Returns up to {@code max} events starting at index {@code from}, waiting if there are none yet.
    * Returns an empty list on timeout, or null if the run is over and has no more events.
    */
-  @Nullable List<String> next(int from, int max, long waitMillis) throws InterruptedException {
+  @Nullable List<String> awaitEvents(int from, int max, long waitMillis)
+      throws InterruptedException {
     lock.lock();
     try {
       long left = TimeUnit.MILLISECONDS.toNanos(waitMillis);

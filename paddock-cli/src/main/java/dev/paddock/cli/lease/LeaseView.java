@@ -34,14 +34,14 @@ record LeaseView(
    * Stands for the remaining time of a lease whose key has no TTL. Paddock never creates such a
    * key.
    */
-  private static final Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
+  private static final Duration NO_EXPIRY = Duration.ofMillis(Long.MAX_VALUE);
 
   private static Duration remainingOn(LeaseInspection.Node node) {
-    return node.owner() != null && node.remaining().isZero() ? FOREVER : node.remaining();
+    return node.owner() != null && node.remaining().isZero() ? NO_EXPIRY : node.remaining();
   }
 
   private boolean neverExpires() {
-    return remaining().equals(FOREVER);
+    return remaining().equals(NO_EXPIRY);
   }
 
   /**
@@ -79,7 +79,7 @@ record LeaseView(
                         address(node),
                         node.owner(),
                         Long.toString(node.token()),
-                        remainingOn(node).equals(FOREVER) ? -1 : node.remaining().toMillis(),
+                        remainingOn(node).equals(NO_EXPIRY) ? -1 : node.remaining().toMillis(),
                         node.error(),
                         node.holder()))
             .toList(),
@@ -167,7 +167,7 @@ record LeaseView(
           .append(Objects.requireNonNullElse(node.owner(), "-"))
           .append(' ')
           .append(node.token())
-          .append(remainingOn(node).equals(FOREVER) ? " for ever" : "")
+          .append(remainingOn(node).equals(NO_EXPIRY) ? " for ever" : "")
           .append(' ')
           .append(Objects.requireNonNullElse(node.error(), ""));
     }
@@ -222,7 +222,7 @@ record LeaseView(
   }
 
   private static String formatRemaining(Duration remaining) {
-    return remaining.equals(FOREVER) ? "no TTL!" : Durations.format(remaining);
+    return remaining.equals(NO_EXPIRY) ? "no TTL!" : Durations.format(remaining);
   }
 
   private String waitingText() {

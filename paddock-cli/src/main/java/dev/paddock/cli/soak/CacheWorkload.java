@@ -43,19 +43,19 @@ final class CacheWorkload {
 
   private static final String CANARY = "anchor";
   private static final long REPORT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final int FAILURES_PERCENT = 1;
-  private static final int DEGRADED_PERCENT = 20;
-  private static final int ROWS_MAX = 200;
+  private static final int LOAD_FAILURE_PERCENT = 1;
+  private static final int ALLOW_DEGRADED_LOAD_PERCENT = 20;
+  private static final int MAX_BUFFERED_READS = 200;
 
   private final Consumer<WorkerMessage> messages;
   private final Counters counts;
   private final SourceOfTruth sourceOfTruth;
   private final AtomicBoolean stopping;
-  private final AtomicLong loads = new AtomicLong();
-  private final AtomicLong lastUnprotected =
+  private final AtomicLong lastLoadId = new AtomicLong();
+  private final AtomicLong lastUnprotectedReportNanos =
       new AtomicLong(System.nanoTime() - REPORT_INTERVAL_NANOS);
 
-  private final ReentrantLock rowsLock = new ReentrantLock();
+  private final ReentrantLock bufferedReadsLock = new ReentrantLock();
   private List<long[]> bufferedReads = new ArrayList<>();
 
   CacheWorkload(
@@ -100,15 +100,16 @@ final class CacheWorkload {
   }
 
   private void reportUnprotected(long now, String reason) {
-    long last = lastUnprotected.get();
-    if (now - last >= REPORT_INTERVAL_NANOS && lastUnprotected.compareAndSet(last, now)) {
+    long last = lastUnprotectedReportNanos.get();
+    if (now - last >= REPORT_INTERVAL_NANOS
+        && lastUnprotectedReportNanos.compareAndSet(last, now)) {
       messages.accept(new WorkerMessage.Unprotected(now, reason));
     }
   }
 
   private long load(int key, LoadContext<Integer, Long> context, SplittableRandom random)
       throws IOException, InterruptedException {
-    long load = loads.incrementAndGet();
+    long load = lastLoadId.incrementAndGet();
     boolean leased = context.isLeased();
     counts.increment(leased ? "loads.leased" : "loads.unleased");
     messages.accept(new WorkerMessage.LoadBegan(key, load, System.nanoTime(), leased));
@@ -117,7 +118,7 @@ final class CacheWorkload {
       long version = sourceOfTruth.load(key);
       TimeUnit.MILLISECONDS.sleep(
           random.nextInt(Parameters.LOAD_MILLIS_MIN, Parameters.LOAD_MILLIS_MAX + 1));
-      if (random.nextInt(100) < FAILURES_PERCENT) {
+      if (random.nextInt(100) < LOAD_FAILURE_PERCENT) {
         throw new SourceException();
       }
       failed = false;
@@ -135,12 +136,12 @@ final class CacheWorkload {
     List<Cache<Integer, Long>> caches =
         List.of(cache(paddock, "plain", false), cache(paddock, "stale", true));
     List<Runnable> threads = new ArrayList<>();
-    for (int i = 0; i < Parameters.CALLERS; i++) {
+    for (int i = 0; i < Parameters.CALLERS_PER_WORKER; i++) {
       SplittableRandom random = seeds.split();
-      threads.add(() -> callUntilStopped(caches, random));
+      threads.add(() -> readUntilStopped(caches, random));
     }
     SplittableRandom changes = seeds.split();
-    threads.add(() -> changeUntilStopped(caches, changes));
+    threads.add(() -> updateAndInvalidateUntilStopped(caches, changes));
     Cache<String, Long> canary =
         paddock
             .<String, Long>cache(CANARY, JacksonCodec.of(Long.class))
@@ -157,7 +158,7 @@ final class CacheWorkload {
             .<Integer, Long>cache(name, JacksonCodec.of(Long.class))
             .timeToLive(Parameters.TIME_TO_LIVE)
             .jitter(0)
-            .leaseTime(Parameters.FILL_LEASE)
+            .leaseTime(Parameters.FILL_LEASE_TIME)
             .coolDown(Parameters.COOL_DOWN)
             .maxWait(Parameters.MAX_WAIT);
     if (stale) {
@@ -166,9 +167,9 @@ final class CacheWorkload {
     return builder.build();
   }
 
-  private void callUntilStopped(List<Cache<Integer, Long>> caches, SplittableRandom random) {
+  private void readUntilStopped(List<Cache<Integer, Long>> caches, SplittableRandom random) {
     while (!stopping.get()) {
-      int key = random.nextInt(Parameters.KEYS);
+      int key = random.nextInt(Parameters.KEY_COUNT);
       call(caches.get(key % 2), key, random);
       pause(random.nextInt(5, 40));
     }
@@ -176,7 +177,7 @@ final class CacheWorkload {
 
   private void call(Cache<Integer, Long> cache, int key, SplittableRandom random) {
     CallOptions<Integer, Long> options = cache.options();
-    if (random.nextInt(100) < DEGRADED_PERCENT) {
+    if (random.nextInt(100) < ALLOW_DEGRADED_LOAD_PERCENT) {
       options = options.otherwise(Otherwise.loadDegraded());
     }
     SplittableRandom forLoad = random.split();
@@ -205,14 +206,14 @@ final class CacheWorkload {
   }
 
   private void bufferRead(long[] row) {
-    rowsLock.lock();
+    bufferedReadsLock.lock();
     try {
       bufferedReads.add(row);
-      if (bufferedReads.size() < ROWS_MAX) {
+      if (bufferedReads.size() < MAX_BUFFERED_READS) {
         return;
       }
     } finally {
-      rowsLock.unlock();
+      bufferedReadsLock.unlock();
     }
     flush();
   }
@@ -220,20 +221,21 @@ final class CacheWorkload {
   /** Sends the buffered read results to the coordinator. */
   void flush() {
     List<long[]> full;
-    rowsLock.lock();
+    bufferedReadsLock.lock();
     try {
       full = bufferedReads;
       bufferedReads = new ArrayList<>();
     } finally {
-      rowsLock.unlock();
+      bufferedReadsLock.unlock();
     }
     messages.accept(new WorkerMessage.Reads(full.stream().flatMapToLong(Arrays::stream).toArray()));
   }
 
-  private void changeUntilStopped(List<Cache<Integer, Long>> caches, SplittableRandom random) {
+  private void updateAndInvalidateUntilStopped(
+      List<Cache<Integer, Long>> caches, SplittableRandom random) {
     while (!stopping.get()) {
       pause(random.nextInt(300, 1500));
-      int key = random.nextInt(Parameters.KEYS);
+      int key = random.nextInt(Parameters.KEY_COUNT);
       long version = sourceOfTruth.incrementVersion(key);
       long startNanos = System.nanoTime();
       messages.accept(new WorkerMessage.Invalidating(key, version, startNanos));

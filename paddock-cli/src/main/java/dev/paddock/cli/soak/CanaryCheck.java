@@ -32,7 +32,7 @@ final class CanaryCheck {
                   "a stored value was reported missing",
                   miss.from(),
                   "the value stored "
-                      + Parameters.seconds(miss.from() - put.to())
+                      + Parameters.nanosToSeconds(miss.from() - put.to())
                       + " s before, or an exception",
                   "missing"));
           break;

@@ -105,7 +105,7 @@ final class Connections implements AutoCloseable {
     return client;
   }
 
-  Paddock paddock(PaddockListener listener) {
+  Paddock newPaddock(PaddockListener listener) {
     Paddock.Builder builder = Paddock.newBuilder();
     if (client instanceof RedisClusterClient cluster) {
       builder.store(LettuceRedis.using(cluster));
@@ -121,7 +121,7 @@ final class Connections implements AutoCloseable {
         .build();
   }
 
-  LeaseLock leases(LeaseListener listener) {
+  LeaseLock newLeaseLock(LeaseListener listener) {
     LeaseLock.Builder builder = LeaseLock.newBuilder();
     if (init.topology() == Topology.REDLOCK) {
       builder.store(LettuceRedis.redlock(init.uris()).longestLease(Parameters.LONGEST_LEASE));

@@ -55,7 +55,7 @@ final class EventExcerpt {
                 String.format(
                     Locale.ROOT,
                     "%+8.3f s  %s",
-                    Parameters.seconds(event.atNanos - violationNanos),
+                    Parameters.nanosToSeconds(event.atNanos - violationNanos),
                     event.what))
         .toList();
   }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * replacement, so that even a short run covers many kinds.
  */
 final class FaultInjector {
-  private static final long EXCLUSIVE_FAULT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long MIN_NANOS_LEFT_FOR_EXCLUSIVE_FAULT = TimeUnit.SECONDS.toNanos(10);
   private static final long LOAD_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int SECOND_FAULT_PERCENT = 25;
 
@@ -37,7 +37,7 @@ final class FaultInjector {
    * How long checks stay suspended after data loss or a clock jump, so that affected values can
    * expire.
    */
-  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long GRACE_AFTER_FAULT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** Undoes a fault. */
   @FunctionalInterface
@@ -135,7 +135,9 @@ final class FaultInjector {
         upcomingFaults
             .poll(); // The fault is null if this topology supports none of the selected faults.
     // Skip slow faults when the run is about to end.
-    return fault != null && fault.isExclusive() && remainingNanos(endNanos) < EXCLUSIVE_FAULT_NANOS
+    return fault != null
+            && fault.isExclusive()
+            && remainingNanos(endNanos) < MIN_NANOS_LEFT_FOR_EXCLUSIVE_FAULT
         ? null
         : fault;
   }
@@ -234,7 +236,7 @@ final class FaultInjector {
   private Repair injectLinkFault(Fault fault, ProxyGroup links) {
     switch (fault) {
       case LINK_CUT -> {
-        links.cut();
+        links.cutConnections();
         return links::heal;
       }
       case LINK_SLOW -> {
@@ -263,7 +265,7 @@ final class FaultInjector {
       }
       deployment.awaitStable();
     } finally {
-      time.end(System.nanoTime() + SETTLE_NANOS);
+      time.end(System.nanoTime() + GRACE_AFTER_FAULT_NANOS);
       workerPool.updateServerPids(deployment.pids());
     }
     return () -> {};
@@ -338,7 +340,7 @@ final class FaultInjector {
     moving.set(server.port(), random.nextBoolean() ? by : by.negated());
     return () -> {
       moving.set(server.port(), Duration.ZERO);
-      time.end(System.nanoTime() + by.toNanos() + SETTLE_NANOS);
+      time.end(System.nanoTime() + by.toNanos() + GRACE_AFTER_FAULT_NANOS);
     };
   }
 }

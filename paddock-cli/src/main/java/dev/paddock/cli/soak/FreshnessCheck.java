@@ -45,7 +45,7 @@ final class FreshnessCheck {
               "version "
                   + latest.version
                   + " or later, whose invalidation had returned "
-                  + Parameters.seconds(read.startNanos - latest.endNanos)
+                  + Parameters.nanosToSeconds(read.startNanos - latest.endNanos)
                   + " s before the read began",
               "version " + read.version));
     }

@@ -26,7 +26,7 @@ final class History {
   private static final long RESEND_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How long after a failed put the resulting invalidation may still remove the value. */
-  private static final long LATE_REMOVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long FAILED_PUT_INVALIDATION_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The maximum number of violations to list. Further ones are only counted. */
   private static final int VIOLATIONS_MAX = 50;
@@ -43,7 +43,7 @@ final class History {
       new HashMap<>();
   private final Map<String, List<Interval>> stalls = new HashMap<>();
   private final Map<String, List<Long>> unleasedCauseTimes = new HashMap<>();
-  private final Map<String, NavigableSet<Long>> outageServed = new HashMap<>();
+  private final Map<String, NavigableSet<Long>> outageReadTimes = new HashMap<>();
   private final List<Interval> canaryPuts = new ArrayList<>();
   private final List<Interval> canaryRemovals = new ArrayList<>();
   private final List<Interval> canaryMisses = new ArrayList<>();
@@ -225,12 +225,12 @@ final class History {
       LoadCheck.Load load = latestLoads.get(worker + "/" + fill.key());
       if (load != null) {
         load.fillOutcome = fill.outcome();
-        load.fillAt = fill.atNanos();
+        load.fillEndNanos = fill.atNanos();
       }
     } else if (message instanceof WorkerMessage.LeaseLost lost) {
       LoadCheck.Load load = latestLoads.get(worker + "/" + lost.key());
       if (load != null) {
-        load.lostAt = lost.atNanos();
+        load.leaseLostNanos = lost.atNanos();
       }
       // If the worker was paused between the grant and the start of the load, the lost lease
       // explains an unleased load.
@@ -250,14 +250,15 @@ final class History {
     } else if (message instanceof WorkerMessage.Unprotected cause) {
       unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(cause.atNanos());
     } else if (message instanceof WorkerMessage.OutageServed served) {
-      outageServed
+      outageReadTimes
           .computeIfAbsent(worker + "/" + served.key(), key -> new TreeSet<>())
           .add(served.atNanos());
     } else if (message instanceof WorkerMessage.CanaryPut put) {
       if (put.acknowledged()) {
         canaryPuts.add(new Interval(put.startNanos(), put.endNanos()));
       } else {
-        canaryRemovals.add(new Interval(put.startNanos(), put.endNanos() + LATE_REMOVAL_NANOS));
+        canaryRemovals.add(
+            new Interval(put.startNanos(), put.endNanos() + FAILED_PUT_INVALIDATION_WINDOW_NANOS));
       }
     } else if (message instanceof WorkerMessage.CanaryMissed miss) {
       canaryMisses.add(new Interval(miss.startNanos(), miss.endNanos()));
@@ -416,7 +417,7 @@ final class History {
   }
 
   private boolean isServedInOutage(Call call) {
-    NavigableSet<Long> served = outageServed.get(call.worker + "/" + call.key);
+    NavigableSet<Long> served = outageReadTimes.get(call.worker + "/" + call.key);
     Long first = served == null ? null : served.ceiling(call.startNanos);
     return first != null && first <= call.endNanos;
   }
@@ -432,7 +433,7 @@ final class History {
                 ofKey,
                 invalidations.getOrDefault(ofKey.get(0).key, List.of()),
                 unstablePeriods,
-                this::hasCauseBetween);
+                this::hasUnleasedLoadCause);
         counts.merge("loadsJudged", (long) outcome.checked(), Long::sum);
         counts.merge("loadsUnleased", (long) outcome.unleased(), Long::sum);
         counts.merge("loadsPassedOver", (long) outcome.skipped(), Long::sum);
@@ -447,7 +448,7 @@ final class History {
       checkRecovery();
       long lostFenced = 0;
       long lostUnfenced = 0;
-      for (int register = 0; register < Parameters.REGISTERS; register++) {
+      for (int register = 0; register < Parameters.REGISTER_COUNT; register++) {
         List<RegisterCheck.Update> kept = fencedUpdates.getOrDefault(register, List.of());
         lostFenced += RegisterCheck.countLost(kept, lastValues.fenced(register));
         RegisterCheck.check(register, kept, lastValues.fenced(register))
@@ -475,9 +476,9 @@ final class History {
       recent.add(
           load.startNanos,
           whose + " begins " + (load.leased ? "under a lease" : "without a lease"));
-      recent.add(load.lostAt, whose + ": its lease is lost");
+      recent.add(load.leaseLostNanos, whose + ": its lease is lost");
       recent.add(load.endNanos, whose + (load.failed ? " fails" : " ends"));
-      recent.add(load.fillAt, whose + ": its fill outcome is " + load.fillOutcome);
+      recent.add(load.fillEndNanos, whose + ": its fill outcome is " + load.fillOutcome);
     }
     for (LoadCheck.Reason reason : invalidations.getOrDefault(key, List.of())) {
       if (reason.what().equals("invalidated")) {
@@ -536,7 +537,7 @@ final class History {
     RecoveryCheck.check(recoveryPeriod, expectedInRecovery, seenInRecovery).forEach(this::add);
   }
 
-  private boolean hasCauseBetween(String worker, long from, long to) {
+  private boolean hasUnleasedLoadCause(String worker, long from, long to) {
     return unleasedCauseTimes.getOrDefault(worker, List.of()).stream()
         .anyMatch(at -> from <= at && at <= to);
   }

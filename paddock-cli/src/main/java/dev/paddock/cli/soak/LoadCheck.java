@@ -44,10 +44,10 @@ final class LoadCheck {
     /** The outcome of storing the value, or null if none was reported. */
     @Nullable String fillOutcome;
 
-    long fillAt = NEVER;
+    long fillEndNanos = NEVER;
 
     /** When the lease was reported lost, or {@link #NEVER}. */
-    long lostAt = NEVER;
+    long leaseLostNanos = NEVER;
 
     Load(String worker, int key, long startNanos, boolean leased) {
       this.worker = worker;
@@ -79,8 +79,8 @@ final class LoadCheck {
   static List<Reason> reasons(List<Load> loads) {
     List<Reason> reasons = new ArrayList<>();
     for (Load load : loads) {
-      if (load.lostAt != NEVER) {
-        reasons.add(new Reason("lease lost", load.startNanos, load.lostAt));
+      if (load.leaseLostNanos != NEVER) {
+        reasons.add(new Reason("lease lost", load.startNanos, load.leaseLostNanos));
       }
       if (load.endNanos == NEVER) {
         reasons.add(new Reason("worker killed", load.startNanos, NEVER));
@@ -88,10 +88,12 @@ final class LoadCheck {
         long fresh = Parameters.TIME_TO_LIVE.toNanos();
         reasons.add(
             new Reason(
-                "expired", load.endNanos + fresh - EXPIRY_TOLERANCE_NANOS, load.fillAt + fresh));
+                "expired",
+                load.endNanos + fresh - EXPIRY_TOLERANCE_NANOS,
+                load.fillEndNanos + fresh));
       } else if (load.leased && !"SUPERSEDED".equals(load.fillOutcome)) {
         reasons.add(
-            new Reason(load.failed ? "failed" : "not stored", load.startNanos, load.fillAt));
+            new Reason(load.failed ? "failed" : "not stored", load.startNanos, load.fillEndNanos));
       }
     }
     return reasons;
@@ -99,7 +101,10 @@ final class LoadCheck {
 
   /** Checks the loads of one key. */
   static Outcome check(
-      List<Load> loads, List<Reason> invalidations, List<Interval> dataLossPeriods, Causes causes) {
+      List<Load> loads,
+      List<Reason> invalidations,
+      List<Interval> dataLossPeriods,
+      UnleasedLoadCauses causes) {
     List<Load> ordered = new ArrayList<>(loads);
     ordered.sort(Comparator.comparingLong(load -> load.startNanos));
     List<Reason> unused = reasons(ordered);
@@ -151,7 +156,7 @@ final class LoadCheck {
    * during an interval.
    */
   @FunctionalInterface
-  interface Causes {
+  interface UnleasedLoadCauses {
     boolean existsBetween(String worker, long from, long to);
   }
 

@@ -36,7 +36,7 @@ final class OutboxSoak {
   private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
   private static final int ROUNDS = RedisFault.values().length;
   private static final int UPDATES_PER_ROUND = OutboxReport.MIN_UPDATES / ROUNDS + 1;
-  private static final int LOST_UPDATES = 500;
+  private static final int UPDATES_DURING_FAULT = 500;
   private static final long TIMEOUT_SECONDS = 120;
 
   private enum RedisFault {
@@ -89,7 +89,7 @@ final class OutboxSoak {
         SentinelGroup redis = SentinelGroup.start(DOWN_AFTER)) {
       return new OutboxSoak(seed, progress, database, connection, redis).runRounds();
     } finally {
-      Soak.delete(folder);
+      Soak.deleteRecursively(folder);
     }
   }
 
@@ -121,7 +121,7 @@ final class OutboxSoak {
   private RedisServerProcess inject(RedisFault fault)
       throws IOException, SQLException, InterruptedException {
     redis.awaitSync();
-    awaitUpdates(UPDATES_PER_ROUND - LOST_UPDATES);
+    awaitUpdates(UPDATES_PER_ROUND - UPDATES_DURING_FAULT);
     RedisServerProcess primary = redis.primary();
     if (fault == RedisFault.RESTART) {
       AdminCommands.command(primary, "SAVE");
@@ -130,7 +130,7 @@ final class OutboxSoak {
       setReplicaPassword(primary, "wrong");
       AdminCommands.command(primary, "CLIENT", "KILL", "TYPE", "replica");
     }
-    awaitUpdates(updates(versions()) + LOST_UPDATES);
+    awaitUpdates(countUpdates(versions()) + UPDATES_DURING_FAULT);
     killOldestWriter();
     if (fault == RedisFault.RESTART) {
       primary.restart();
@@ -155,7 +155,7 @@ final class OutboxSoak {
     long recovered = System.nanoTime();
     Map<Integer, Integer> versions = versions();
     firstKey += OutboxItems.KEYS_PER_ROUND;
-    instruct(writers.get(0), false);
+    configureWriter(writers.get(0), false);
     try (Paddock paddock = connect(primary)) {
       OutboxItems items = new OutboxItems(paddock);
       Long cleanAfter = null;
@@ -170,7 +170,7 @@ final class OutboxSoak {
       Deployment.pause(OutboxReport.RECOVERY_LIMIT_MILLIS - millisSince(recovered));
       return new OutboxReport.Round(
           fault.label,
-          updates(versions),
+          countUpdates(versions),
           OutboxItems.countStale(items.outboxCache, versions),
           OutboxItems.countStale(items.controlCache, versions),
           cleanAfter);
@@ -183,7 +183,7 @@ final class OutboxSoak {
 
   private void awaitUpdates(long wanted) throws SQLException {
     long start = System.nanoTime();
-    while (updates(versions()) < wanted) {
+    while (countUpdates(versions()) < wanted) {
       if (writerFailed || millisSince(start) > 1000 * TIMEOUT_SECONDS) {
         throw new SoakException("a writer has failed or is too slow");
       }
@@ -195,7 +195,7 @@ final class OutboxSoak {
     return OutboxItems.versions(connection, firstKey, OutboxItems.KEYS_PER_ROUND);
   }
 
-  private static long updates(Map<Integer, Integer> versions) {
+  private static long countUpdates(Map<Integer, Integer> versions) {
     return versions.values().stream().mapToLong(Integer::longValue).sum();
   }
 
@@ -207,7 +207,7 @@ final class OutboxSoak {
     ChildJvm.Listener listener =
         new ChildJvm.Listener() {
           @Override
-          public void line(String line) {
+          public void onLine(String line) {
             if (line.equals(OutboxWriter.READY)) {
               ready.release();
             } else if (line.equals(OutboxWriter.STALLED)) {
@@ -216,12 +216,12 @@ final class OutboxSoak {
           }
 
           @Override
-          public void garbled(String message) {
-            gone();
+          public void onReadFailure(String message) {
+            onUnexpectedEnd();
           }
 
           @Override
-          public void gone() {
+          public void onUnexpectedEnd() {
             writerFailed = true;
             ready.release();
           }
@@ -230,26 +230,26 @@ final class OutboxSoak {
     ChildJvm writer =
         Subcommands.start("writer " + startedCount, "soak-worker", listener, progress);
     writers.add(writer);
-    instruct(writer, false);
+    configureWriter(writer, false);
     if (!ready.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS) || writerFailed) {
       throw new SoakException("a writer did not start");
     }
   }
 
   private void killOldestWriter() throws IOException, InterruptedException {
-    instruct(writers.get(0), true);
+    configureWriter(writers.get(0), true);
     if (!stalled.tryAcquire(OutboxWriter.THREADS, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new SoakException("a writer did not reach its next commit");
     }
     writers.remove(0).kill();
   }
 
-  private void instruct(ChildJvm writer, boolean stall) throws IOException {
+  private void configureWriter(ChildJvm writer, boolean stall) throws IOException {
     List<Long> pids = new ArrayList<>(database.pids());
     Stream.concat(redis.servers().stream(), redis.sentinels().stream())
         .filter(RedisServerProcess::isRunning)
         .forEach(server -> pids.add(server.pid()));
-    writer.say(
+    writer.sendLine(
         Json.write(
             new Instruction.ConfigureWriter(
                 seed + startedCount, redis.uri(), database.url(), firstKey, stall, pids)));

@@ -32,7 +32,7 @@ final class ProxyGroup implements AutoCloseable {
     return proxies.values();
   }
 
-  void cut() {
+  void cutConnections() {
     all().forEach(proxy -> proxy.refuse(true));
     all().forEach(FaultProxy::reset);
   }

@@ -24,7 +24,7 @@ final class RecoveryCheck {
                 "no " + what + " after the last fault ended",
                 recoveryPeriod.from(),
                 "one within "
-                    + Parameters.seconds(recoveryPeriod.to() - recoveryPeriod.from())
+                    + Parameters.nanosToSeconds(recoveryPeriod.to() - recoveryPeriod.from())
                     + " s",
                 "none"));
       }

@@ -34,7 +34,7 @@ import java.util.function.Consumer;
 final class RegisterWorkload {
   private static final int LONG_PAUSE_PERCENT = 10;
   private static final LeaseOptions OPTIONS =
-      LeaseOptions.defaults().leaseTime(Parameters.LEASE).waitTime(Duration.ofSeconds(1));
+      LeaseOptions.defaults().leaseTime(Parameters.LOCK_LEASE_TIME).waitTime(Duration.ofSeconds(1));
 
   private final Consumer<WorkerMessage> messages;
   private final Counters counts;
@@ -55,7 +55,7 @@ final class RegisterWorkload {
       for (boolean fenced : new boolean[] {true, false}) {
         statement.execute(
             "CREATE TABLE " + table(fenced) + " (id INT PRIMARY KEY, reached BIGINT NOT NULL)");
-        for (int id = 0; id < Parameters.REGISTERS; id++) {
+        for (int id = 0; id < Parameters.REGISTER_COUNT; id++) {
           statement.execute("INSERT INTO " + table(fenced) + " VALUES (" + id + ", 0)");
         }
       }
@@ -95,7 +95,7 @@ final class RegisterWorkload {
 
   List<Runnable> tasks(LeaseLock lock, SplittableRandom seeds) {
     List<Runnable> threads = new ArrayList<>();
-    for (int register = 0; register < Parameters.REGISTERS; register++) {
+    for (int register = 0; register < Parameters.REGISTER_COUNT; register++) {
       for (boolean fenced : new boolean[] {true, false}) {
         int which = register;
         SplittableRandom random = seeds.split();
@@ -180,7 +180,7 @@ final class RegisterWorkload {
   private void simulateWork(SplittableRandom random) {
     if (random.nextInt(100) < LONG_PAUSE_PERCENT) {
       counts.increment("registers.longPauses");
-      long lease = Parameters.LEASE.toMillis();
+      long lease = Parameters.LOCK_LEASE_TIME.toMillis();
       CacheWorkload.pause(random.nextLong(lease + lease / 10, lease + lease * 3 / 4));
     } else {
       CacheWorkload.pause(random.nextInt(2, 30));

@@ -54,7 +54,7 @@ final class Soak implements AutoCloseable {
    */
   private static final long FAILOVER_DETECTION_NANOS = TimeUnit.SECONDS.toNanos(8);
 
-  private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long GRACE_AFTER_FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private final Settings settings;
   private final PrintStream progress;
@@ -118,8 +118,8 @@ final class Soak implements AutoCloseable {
     this.progress = progress;
     this.folder = Files.createTempDirectory("paddock-soak-");
     Connections.silenceLettuce();
-    partitions = findPartitions();
-    clocks = findClocks();
+    partitions = trySetUpPartitions();
+    clocks = trySetUpClocks();
     if (settings.register()) {
       // PostgreSQL may run as another user.
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
@@ -130,7 +130,7 @@ final class Soak implements AutoCloseable {
     }
   }
 
-  private @Nullable Partitions findPartitions() throws InterruptedException {
+  private @Nullable Partitions trySetUpPartitions() throws InterruptedException {
     try {
       return Partitions.inOwnNetwork(folder);
     } catch (SoakException e) {
@@ -140,7 +140,7 @@ final class Soak implements AutoCloseable {
     }
   }
 
-  private @Nullable ServerClocks findClocks() throws IOException {
+  private @Nullable ServerClocks trySetUpClocks() throws IOException {
     try {
       ServerClocks found = ServerClocks.in(Files.createDirectory(folder.resolve("clocks")));
       checkClocks(found);
@@ -310,7 +310,7 @@ final class Soak implements AutoCloseable {
       }
     }
     if (database != null) {
-      for (int register = 0; register < Parameters.REGISTERS; register++) {
+      for (int register = 0; register < Parameters.REGISTER_COUNT; register++) {
         expected.add(History.updateLabel(true, register));
         expected.add(History.updateLabel(false, register));
       }
@@ -382,7 +382,7 @@ final class Soak implements AutoCloseable {
               return;
             }
           }
-          time.end(System.nanoTime() + SETTLE_NANOS);
+          time.end(System.nanoTime() + GRACE_AFTER_FAILOVER_NANOS);
         }
         before = now;
         if (System.nanoTime() - judged > TimeUnit.SECONDS.toNanos(5)) {
@@ -403,7 +403,7 @@ final class Soak implements AutoCloseable {
       long startNanos,
       long sourceLoads)
       throws SQLException {
-    double seconds = Parameters.seconds(System.nanoTime() - startNanos);
+    double seconds = Parameters.nanosToSeconds(System.nanoTime() - startNanos);
     History.Findings findings = history.check(finalValues());
     Map<String, Long> counts = new TreeMap<>(findings.counts());
     if (stampede) {
@@ -454,7 +454,7 @@ final class Soak implements AutoCloseable {
                     new Report.ReportedViolation(
                         each.check(),
                         each.description(),
-                        Parameters.seconds(each.atNanos() - startNanos),
+                        Parameters.nanosToSeconds(each.atNanos() - startNanos),
                         each.expected(),
                         each.actual(),
                         each.nearbyEvents()))
@@ -504,9 +504,9 @@ final class Soak implements AutoCloseable {
   }
 
   private History.FinalValues finalValues() {
-    long[][] values = new long[2][Parameters.REGISTERS];
+    long[][] values = new long[2][Parameters.REGISTER_COUNT];
     for (boolean fenced : new boolean[] {true, false}) {
-      for (int register = 0; register < Parameters.REGISTERS; register++) {
+      for (int register = 0; register < Parameters.REGISTER_COUNT; register++) {
         values[fenced ? 1 : 0][register] = finalValue(fenced, register);
       }
     }
@@ -541,10 +541,10 @@ final class Soak implements AutoCloseable {
     if (database != null) {
       database.close();
     }
-    delete(folder);
+    deleteRecursively(folder);
   }
 
-  static void delete(Path folder) {
+  static void deleteRecursively(Path folder) {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

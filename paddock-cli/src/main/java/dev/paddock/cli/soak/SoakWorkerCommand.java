@@ -86,7 +86,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
           new CacheWorkload(
               this::send, counts, SourceOfTruth.open(Path.of(init.sourceFile())), stopping);
       cacheWorkload = calls;
-      Paddock paddock = connections.paddock(calls::onEvent);
+      Paddock paddock = connections.newPaddock(calls::onEvent);
       open.push(paddock);
       tasks.addAll(calls.tasks(paddock, seeds));
       tasks.add(() -> flushUntilStopped(calls));
@@ -94,7 +94,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     if (init.databaseUrl() != null) {
       RegisterWorkload registers =
           new RegisterWorkload(this::send, counts, init.databaseUrl(), stopping);
-      LeaseLock lock = connections.leases(registers::onEvent);
+      LeaseLock lock = connections.newLeaseLock(registers::onEvent);
       open.push(lock);
       tasks.addAll(registers.tasks(lock, seeds));
     }

@@ -33,7 +33,7 @@ final class SourceOfTruth {
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       return new SourceOfTruth(
-          channel.map(FileChannel.MapMode.READ_WRITE, 0, 2L * Parameters.KEYS * Long.BYTES));
+          channel.map(FileChannel.MapMode.READ_WRITE, 0, 2L * Parameters.KEY_COUNT * Long.BYTES));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -41,7 +41,7 @@ final class SourceOfTruth {
 
   /** Counts a load and returns the key's current version, which starts at 1. */
   long load(int key) {
-    long unused = (long) LONG_VIEW.getAndAdd(bytes, (Parameters.KEYS + key) * Long.BYTES, 1L);
+    long unused = (long) LONG_VIEW.getAndAdd(bytes, (Parameters.KEY_COUNT + key) * Long.BYTES, 1L);
     return (long) LONG_VIEW.getVolatile(bytes, key * Long.BYTES) + 1;
   }
 
@@ -52,8 +52,8 @@ final class SourceOfTruth {
 
   long loadCount() {
     long sum = 0;
-    for (int key = 0; key < Parameters.KEYS; key++) {
-      sum += (long) LONG_VIEW.getVolatile(bytes, (Parameters.KEYS + key) * Long.BYTES);
+    for (int key = 0; key < Parameters.KEY_COUNT; key++) {
+      sum += (long) LONG_VIEW.getVolatile(bytes, (Parameters.KEY_COUNT + key) * Long.BYTES);
     }
     return sum;
   }

@@ -26,11 +26,11 @@ final class WaitCheck {
         "a call of worker " + worker + " for key " + key + " took too long",
         startNanos,
         "at most "
-            + Parameters.seconds(Parameters.MAX_CALL_TIME.toNanos())
+            + Parameters.nanosToSeconds(Parameters.MAX_CALL_TIME.toNanos())
             + " s, excluding stalls",
-        Parameters.seconds(endNanos - startNanos)
+        Parameters.nanosToSeconds(endNanos - startNanos)
             + " s, of which the process ran "
-            + Parameters.seconds(ran)
+            + Parameters.nanosToSeconds(ran)
             + " s");
   }
 

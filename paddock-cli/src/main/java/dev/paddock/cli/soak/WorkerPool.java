@@ -107,7 +107,7 @@ final class WorkerPool implements AutoCloseable {
       worker.process =
           Subcommands.start("worker " + worker.name, "soak-worker", listener(worker), stderr);
       ProxyGroup own = proxies.get(slot);
-      worker.process.say(
+      worker.process.sendLine(
           Json.write(
               new Instruction.Init(
                   seeds.nextLong(),
@@ -126,7 +126,7 @@ final class WorkerPool implements AutoCloseable {
   private ChildJvm.Listener listener(Worker worker) {
     return new ChildJvm.Listener() {
       @Override
-      public void line(String line) {
+      public void onLine(String line) {
         WorkerMessage message = Json.read(line, WorkerMessage.class);
         history.record(worker.name, message);
         if (message instanceof WorkerMessage.Ready || message instanceof WorkerMessage.Failed) {
@@ -138,13 +138,13 @@ final class WorkerPool implements AutoCloseable {
       }
 
       @Override
-      public void garbled(String message) {
+      public void onReadFailure(String message) {
         history.record(
             worker.name, new WorkerMessage.Failed("its output can't be read: " + message));
       }
 
       @Override
-      public void gone() {
+      public void onUnexpectedEnd() {
         history.record(worker.name, new WorkerMessage.Failed("it exited unexpectedly"));
         worker.ready.countDown();
         worker.done.countDown();
@@ -190,7 +190,7 @@ final class WorkerPool implements AutoCloseable {
     for (Worker worker : workers) {
       if (worker.process().isAlive()) {
         try {
-          worker.process().say(Json.write(new Instruction.UpdateServerPids(now)));
+          worker.process().sendLine(Json.write(new Instruction.UpdateServerPids(now)));
         } catch (IOException e) {
           stderr.println("Worker " + worker.name + " is unreachable: " + e.getMessage());
         }
@@ -202,7 +202,7 @@ final class WorkerPool implements AutoCloseable {
   void stopCalls(long seconds) throws InterruptedException {
     for (Worker worker : workers) {
       try {
-        worker.process().say(Json.write(new Instruction.Stop()));
+        worker.process().sendLine(Json.write(new Instruction.Stop()));
       } catch (IOException e) {
         stderr.println("Worker " + worker.name + " is unreachable: " + e.getMessage());
       }
@@ -220,8 +220,8 @@ final class WorkerPool implements AutoCloseable {
     try {
       closed = true;
       List<Worker> ending = workers.stream().filter(worker -> worker.process != null).toList();
-      ending.forEach(worker -> worker.process().sayGoodbye(Json.write(new Instruction.Exit())));
-      ending.forEach(worker -> worker.process().awaitEnd());
+      ending.forEach(worker -> worker.process().requestExit(Json.write(new Instruction.Exit())));
+      ending.forEach(worker -> worker.process().awaitExitOrKill());
       for (ProxyGroup each : proxies) {
         if (each != null) {
           each.close();

@@ -191,9 +191,9 @@ final class AdviceTest {
   void earlyRefresh_figuresAreThoseOfThePaper() {
     Advice advice = new Advice(workload(100, 1, 1, 60, 2));
     assertThat(advice.beta()).isEqualTo(1);
-    assertThat(advice.refreshTriggers(1)).isCloseTo(2.72, within(0.005));
-    assertThat(advice.refreshTriggers(0.5)).isCloseTo(7.39, within(0.005));
-    assertThat(advice.refreshTriggers(2)).isCloseTo(1.65, within(0.005));
+    assertThat(advice.refreshTriggersPerExpiry(1)).isCloseTo(2.72, within(0.005));
+    assertThat(advice.refreshTriggersPerExpiry(0.5)).isCloseTo(7.39, within(0.005));
+    assertThat(advice.refreshTriggersPerExpiry(2)).isCloseTo(1.65, within(0.005));
     assertThat(advice.refreshLeadTime(1)).isCloseTo(5.18, within(0.005));
   }
 
@@ -214,7 +214,7 @@ final class AdviceTest {
         fleet::request);
     List<Double> starts = fleet.loadStarts;
     double cycle = (starts.get(starts.size() - 1) - starts.get(0)) / (starts.size() - 1);
-    double late = Math.exp(-rate * advice.delta()) / rate;
+    double late = Math.exp(-rate * advice.clampedLoadSeconds()) / rate;
     // A gap deviates by about 1.3 delta.
     assertThat(ttl + load - cycle)
         .isCloseTo(advice.refreshLeadTime(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));

@@ -46,8 +46,8 @@ final class PrometheusScrapeTest {
       String line = sample(random, cache, count);
       PrometheusScrape scrape = new PrometheusScrape(List.of(line, "# EOF"));
 
-      assertThat(scrape.caches()).as(line).containsExactly(cache);
-      assertThat(scrape.reads(cache)).as(line).isEqualTo(count);
+      assertThat(scrape.cacheNames()).as(line).containsExactly(cache);
+      assertThat(scrape.readCount(cache)).as(line).isEqualTo(count);
     }
   }
 

@@ -124,7 +124,7 @@ final class DemoIT {
       assertThat(rows)
           .extracting(Row::name)
           .containsExactly("cold-start-control", "cold-start", "cold-start-killed");
-      assertThat(rows.subList(0, 2)).extracting(Row::loads).containsOnly(ColdStart.KEYS);
+      assertThat(rows.subList(0, 2)).extracting(Row::loads).containsOnly(ColdStart.KEY_COUNT);
       assertThat(rows.get(0).mostLoadsAtOnce()).isBetween(17, 32);
       assertThat(rows.get(1).mostLoadsAtOnce()).isBetween(1, 16);
       assertThat(rows.get(2).mostLoadsAtOnce()).isEqualTo(16);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Fabricated histories of loads: what has a reason passes, what has none is found. */
 final class LoadCheckTest {
   private static final long TTL = Parameters.TIME_TO_LIVE.toMillis();
-  private static final LoadCheck.Causes NONE = (worker, from, to) -> false;
+  private static final LoadCheck.UnleasedLoadCauses NONE = (worker, from, to) -> false;
 
   private static long ms(long millis) {
     return TimeUnit.MILLISECONDS.toNanos(millis);
@@ -25,7 +25,7 @@ final class LoadCheckTest {
     LoadCheck.Load load = new LoadCheck.Load(worker, 1, ms(startNanos), leased);
     load.endNanos = ms(startNanos + 100);
     load.fillOutcome = fill;
-    load.fillAt = ms(startNanos + 110);
+    load.fillEndNanos = ms(startNanos + 110);
     return load;
   }
 
@@ -84,9 +84,9 @@ final class LoadCheckTest {
   @Test
   void judge_loadAfterALostLease_isInOrder() {
     LoadCheck.Load lost = stored("0", 0);
-    lost.lostAt = ms(2000);
+    lost.leaseLostNanos = ms(2000);
     lost.endNanos = ms(2100);
-    lost.fillAt = ms(2110);
+    lost.fillEndNanos = ms(2110);
 
     assertThat(check(lost, stored("1", 1100))).isEmpty();
     assertThat(check(lost, stored("1", 1100), stored("2", 1150))).hasSize(1);

@@ -48,20 +48,20 @@ final class AdoptedRefreshes implements Refreshes {
   private final String name;
   private final RunningRefreshes running;
   private final RefreshSchedule schedule;
-  private final SelfReadDetector selfReads = new SelfReadDetector();
-  private final RefreshRequester requests;
+  private final SelfReadDetector selfReadDetector = new SelfReadDetector();
+  private final RefreshRequester requester;
 
   /** For each method, how many more hits inside transactions will trigger the warning. */
   private final Map<Object, AtomicInteger> hitsUntilWarning = new ConcurrentHashMap<>();
 
   AdoptedRefreshes(
-      EngineContext engine, CacheConfiguration<?, ?> config, RefreshRequester requests) {
+      EngineContext engine, CacheConfiguration<?, ?> config, RefreshRequester requester) {
     this.env = engine.env();
     this.running = engine.refreshes();
     this.maxLoadNanos = config.maxLoadTime().toNanos();
     this.name = config.name();
     this.schedule = new RefreshSchedule(env, config);
-    this.requests = requests;
+    this.requester = requester;
   }
 
   @Override
@@ -109,7 +109,7 @@ final class AdoptedRefreshes implements Refreshes {
     }
     Refresh refresh = new Refresh(state, hit, blocking);
     running.add(refresh);
-    Claim claim = requests.refresh(key, due, blocking, claimant, refresh);
+    Claim claim = requester.refresh(key, due, blocking, claimant, refresh);
     // The schedule must be updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
     var unused =
@@ -134,7 +134,8 @@ final class AdoptedRefreshes implements Refreshes {
   private void onNotGranted(KeyState state, Claim.@Nullable Answer answer, long ttlNanos) {
     AcquireReply reply = answer instanceof Claim.Unstored unstored ? unstored.reply() : null;
     if (reply != null && reply.status() == AcquireReply.Status.HIT) {
-      schedule.onExpiry(state, TimeUnit.MILLISECONDS.toNanos(reply.leftMillis()), ttlNanos);
+      schedule.recordRemainingTtl(
+          state, TimeUnit.MILLISECONDS.toNanos(reply.leftMillis()), ttlNanos);
     } else if (reply != null && reply.status() == AcquireReply.Status.FRESH) {
       schedule.onRefreshedElsewhere(state, ttlNanos);
     } else {
@@ -143,7 +144,9 @@ final class AdoptedRefreshes implements Refreshes {
   }
 
   private static long nanos(@Nullable Duration timeToLive) {
-    return timeToLive == null || timeToLive.isNegative() ? 0 : RefreshSchedule.nanos(timeToLive);
+    return timeToLive == null || timeToLive.isNegative()
+        ? 0
+        : RefreshSchedule.toCappedNanos(timeToLive);
   }
 
   /** Resets a missed key's schedule, and returns an observer that records its new expiry. */
@@ -160,9 +163,9 @@ final class AdoptedRefreshes implements Refreshes {
       }
 
       @Override
-      public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+      public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
         if (loaded) {
-          selfReads.onMiss(state, loadNanos);
+          selfReadDetector.onMiss(state, loadNanos);
         }
         if (stored) {
           schedule.onStored(state, nanos(timeToLive), loadNanos);
@@ -198,7 +201,7 @@ final class AdoptedRefreshes implements Refreshes {
 
     void begin() {
       grantedNanos = env.nanoTime();
-      selfReads.onRoundTrip(grantedNanos - startNanos);
+      selfReadDetector.onRoundTrip(grantedNanos - startNanos);
       schedule.onGranted(state);
       state.refreshing = true;
     }
@@ -206,7 +209,8 @@ final class AdoptedRefreshes implements Refreshes {
     @Override
     public boolean accepts(byte[] bytes) {
       long now = env.nanoTime();
-      if (Arrays.equals(bytes, oldBytes) && selfReads.isSelfRead(state, now - grantedNanos, now)) {
+      if (Arrays.equals(bytes, oldBytes)
+          && selfReadDetector.isSelfRead(state, now - grantedNanos, now)) {
         return false;
       }
       state.suspectedSelfRead = null;
@@ -214,7 +218,7 @@ final class AdoptedRefreshes implements Refreshes {
     }
 
     @Override
-    public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+    public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
       running.remove(this);
       state.refreshing = false;
       if (stored) {

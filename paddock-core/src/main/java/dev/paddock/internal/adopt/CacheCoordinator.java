@@ -129,7 +129,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
       GrantObserver observer) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
     if (replaced != null) {
-      call.nextAttempt.replace(RawValues.asStoredEntry(replaced));
+      call.nextAttempt.markForReplacement(RawValues.asStoredEntry(replaced));
     }
     if (admit(call)) {
       flights.joinOrStart(List.of(call), false);
@@ -211,7 +211,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void setBypass(@Nullable Bypass next) {
     if (next == null || next.observation() == null) {
-      observation.pause();
+      observation.suspendSampling();
     }
     bypass = next;
   }
@@ -250,12 +250,12 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public void configureUnseenDeleteNote(Supplier<String> setting) {
+  public void setUnseenDeleteAdvice(Supplier<String> setting) {
     flights.keysInDoubt.setSuggestedSetting(setting);
   }
 
   @Override
-  public @Nullable String unseenDeleteNote() {
+  public @Nullable String unseenDeleteMessage() {
     return flights.keysInDoubt.unseenDeleteMessage();
   }
 
@@ -328,7 +328,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public void onShared(Claim claim) {
+  public void onLoadAvoided(Claim claim) {
     if (claim.answer().join() instanceof GrantedLoad<?, ?> unused) {
       unused.markAvoided();
     }

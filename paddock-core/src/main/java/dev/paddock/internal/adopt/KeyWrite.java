@@ -34,7 +34,7 @@ final class KeyWrite {
 
   ReadGuard guard = ReadGuard.NONE;
 
-  boolean replacedAnother;
+  boolean supersededEarlierWrite;
 
   boolean failed;
 
@@ -47,14 +47,14 @@ final class KeyWrite {
   /** Completes with whether the latest attempt succeeded. */
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
-  long attemptNanos;
+  long attemptStartNanos;
 
   KeyWrite(KeyRange key, Deleter deleter, boolean isPut, long sequence, long startNanos) {
     this.key = key;
     this.deleter = deleter;
     this.isPut = isPut;
     this.sequence = sequence;
-    this.attemptNanos = startNanos;
+    this.attemptStartNanos = startNanos;
   }
 
   void guardAtLeast(ReadGuard least) {

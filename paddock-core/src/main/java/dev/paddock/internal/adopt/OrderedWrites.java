@@ -47,7 +47,7 @@ final class OrderedWrites implements Writes {
 
   private final CacheParts<?, ?> cache;
   private final Executor executor;
-  private final UnconfirmedWrites ledger;
+  private final UnconfirmedWrites unconfirmed;
   private final Revocations revocations;
 
   /** Twice {@code maxLoadTime}, because an abandoned load can still store its result. */
@@ -57,8 +57,8 @@ final class OrderedWrites implements Writes {
     this.cache = cache;
     this.executor = executor;
     this.longestLoad = cache.config().maxLoadTime().multipliedBy(2);
-    this.ledger = new UnconfirmedWrites(cache, this::replay);
-    this.revocations = new Revocations(cache, flights, ledger);
+    this.unconfirmed = new UnconfirmedWrites(cache, this::replay);
+    this.revocations = new Revocations(cache, flights, unconfirmed);
   }
 
   // ---------------------------------------------------------------- writes by the caller
@@ -73,7 +73,7 @@ final class OrderedWrites implements Writes {
   }
 
   @Override
-  public void detach(KeyRange key) {
+  public void stopSharingLoads(KeyRange key) {
     revocations.detachInProcess(key);
     revocations.detach(key);
   }
@@ -130,7 +130,7 @@ final class OrderedWrites implements Writes {
 
     ForegroundWrite(Change change) {
       this.change = change;
-      this.write = ledger.add(change.range(), change.deleter(), change.value() != null, false);
+      this.write = unconfirmed.add(change.range(), change.deleter(), change.value() != null, false);
     }
 
     @Override
@@ -140,7 +140,7 @@ final class OrderedWrites implements Writes {
 
     @Override
     public CompletableFuture<?> whenReadyToSend() {
-      CompletableFuture<?> busy = ledger.runningCommands(write.key);
+      CompletableFuture<?> busy = unconfirmed.runningCommands(write.key);
       return busy.isDone() ? busy : new WriteAttempt(cache.engine(), busy).settled();
     }
 
@@ -203,7 +203,7 @@ final class OrderedWrites implements Writes {
 
     @Override
     public void abandoned() {
-      ledger.forget(clear);
+      unconfirmed.forget(clear);
       clear.attempt.complete(false);
     }
 
@@ -218,19 +218,19 @@ final class OrderedWrites implements Writes {
   @Override
   public void put(Change change, Supplier<CompletionStage<?>> send) {
     revocations.detachInProcess(change.range());
-    start(ledger.add(change.range(), change.deleter(), true, true), change, send);
+    start(unconfirmed.add(change.range(), change.deleter(), true, true), change, send);
   }
 
   @Override
   public void evict(Change change) {
     revocations.detachInProcess(change.range());
     if (!change.range().isPattern()) {
-      KeyWrite write = ledger.add(change.range(), change.deleter(), false, true);
+      KeyWrite write = unconfirmed.add(change.range(), change.deleter(), false, true);
       if (revocations.canEvictInOneCommand(change)
-          && ledger.decideSend(write) instanceof SendDecision.Send) {
+          && unconfirmed.decideSend(write) instanceof SendDecision.Send) {
         sendNow(write, null, () -> revocations.evict(change));
       } else {
-        startEviction(write, change.own());
+        startEviction(write, change.ownGrants());
       }
       return;
     }
@@ -246,17 +246,17 @@ final class OrderedWrites implements Writes {
    */
   private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
-    return ledger.withLock(
+    return unconfirmed.withLock(
         () -> {
-          PendingClear clear = ledger.add(change.range(), change.deleter(), state);
-          Set<KeyRange> keys = new LinkedHashSet<>(ledger.putsWithin(clear));
+          PendingClear clear = unconfirmed.add(change.range(), change.deleter(), state);
+          Set<KeyRange> keys = new LinkedHashSet<>(unconfirmed.putsWithin(clear));
           if (state == State.BACKGROUND) {
             keys.addAll(revocations.ownKeys(change, clear));
           }
           for (KeyRange key : keys) {
-            KeyWrite write = ledger.add(key, change.deleter(), false, true);
+            KeyWrite write = unconfirmed.add(key, change.deleter(), false, true);
             evictions.add(write.attempt);
-            steps.add(() -> startEviction(write, change.own()));
+            steps.add(() -> startEviction(write, change.ownGrants()));
           }
           return clear;
         });
@@ -293,7 +293,7 @@ final class OrderedWrites implements Writes {
   }
 
   private void send(KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    SendDecision decision = ledger.decideSend(write);
+    SendDecision decision = unconfirmed.decideSend(write);
     if (decision instanceof SendDecision.Skip skip) {
       skip.outcome().thenAccept(write.attempt::complete);
     } else if (decision instanceof SendDecision.Wait wait) {
@@ -308,7 +308,7 @@ final class OrderedWrites implements Writes {
     WriteAttempt.call(command)
         .whenComplete(
             (ignored, failure) -> {
-              ledger.onSent(write);
+              unconfirmed.onCommandEnded(write);
               recordOutcome(write, value, failure);
             });
   }
@@ -320,11 +320,11 @@ final class OrderedWrites implements Writes {
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
-      ledger.recordSuccess(write);
+      unconfirmed.recordSuccess(write);
     } else {
       queued =
-          ledger.recordFailure(write, value == null ? null : RawValues.digest(value), failure)
-              || handleFullQueue(write.key, write.deleter, () -> ledger.forget(write));
+          unconfirmed.recordFailure(write, value == null ? null : RawValues.digest(value), failure)
+              || handleFullQueue(write.key, write.deleter, () -> unconfirmed.forget(write));
     }
     write.attempt.complete(failure == null);
     return queued;
@@ -334,14 +334,14 @@ final class OrderedWrites implements Writes {
     return new Deleter.Sweep() {
       @Override
       public List<byte[]> beginBatch(List<byte[]> found) {
-        return ledger.beginBatch(clear, found.stream().map(KeyRange::key).toList()).stream()
+        return unconfirmed.beginBatch(clear, found.stream().map(KeyRange::key).toList()).stream()
             .map(KeyRange::bytes)
             .toList();
       }
 
       @Override
       public void endBatch() {
-        ledger.endBatch(clear);
+        unconfirmed.endBatch(clear);
       }
     };
   }
@@ -351,7 +351,7 @@ final class OrderedWrites implements Writes {
     revoked
         .thenCompose(
             ignored ->
-                clear.deleter.isDirect() || ledger.beginUnfilteredClear(clear)
+                clear.deleter.isDirect() || unconfirmed.beginUnfilteredClear(clear)
                     ? WriteAttempt.call(() -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
                         .thenApply(deleted -> true)
                     : DONE)
@@ -365,11 +365,11 @@ final class OrderedWrites implements Writes {
   private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
-      ledger.recordSuccess(clear);
+      unconfirmed.recordSuccess(clear);
     } else {
       queued =
-          ledger.recordFailure(clear, failure)
-              || handleFullQueue(clear.range, clear.deleter, () -> ledger.forget(clear));
+          unconfirmed.recordFailure(clear, failure)
+              || handleFullQueue(clear.range, clear.deleter, () -> unconfirmed.forget(clear));
     }
     clear.attempt.complete(failure == null);
     return queued;
@@ -377,7 +377,7 @@ final class OrderedWrites implements Writes {
 
   private boolean handleFullQueue(KeyRange range, Deleter deleter, Runnable forget) {
     return !cache.engine().isClosed()
-        && ledger.handleFullQueue(range, deleter, deleter.scopeOf(range), forget);
+        && unconfirmed.handleFullQueue(range, deleter, deleter.scopeOf(range), forget);
   }
 
   @Override
@@ -389,17 +389,17 @@ final class OrderedWrites implements Writes {
 
   @Override
   public boolean isIdle() {
-    return ledger.isEmpty() && revocations.isEmpty();
+    return unconfirmed.isEmpty() && revocations.isEmpty();
   }
 
   @Override
   public boolean hasBackgroundPut(KeyRange range) {
-    return !ledger.isEmpty() && ledger.hasBackgroundPut(range);
+    return !unconfirmed.isEmpty() && unconfirmed.hasBackgroundPut(range);
   }
 
   @Override
-  public boolean mayChange(KeyRange key) {
-    return !ledger.isEmpty() && ledger.mayChange(key);
+  public boolean hasUnfinishedWrite(KeyRange key) {
+    return !unconfirmed.isEmpty() && unconfirmed.mayChange(key);
   }
 
   @Override
@@ -408,13 +408,13 @@ final class OrderedWrites implements Writes {
       return null;
     }
     KeyRange key = KeyRange.key(bytes);
-    WriteAttempt fence = revocations.pending(key);
-    KeyWrite repair = ledger.evictIfCleared(key);
+    WriteAttempt fence = revocations.revocationToAwait(key);
+    KeyWrite repair = unconfirmed.evictIfCleared(key);
     if (repair != null) {
       startEviction(repair, List.of());
     }
-    KeyWrite write = repair != null ? repair : ledger.latest(key);
-    if (write == null || ledger.withLock(() -> write.guard == ReadGuard.NONE)) {
+    KeyWrite write = repair != null ? repair : unconfirmed.latest(key);
+    if (write == null || unconfirmed.withLock(() -> write.guard == ReadGuard.NONE)) {
       return fence;
     }
     WriteAttempt attempt = retry(write, write.deleter);
@@ -423,16 +423,16 @@ final class OrderedWrites implements Writes {
 
   /** Returns a write's attempt, after starting another if the last one failed. */
   private WriteAttempt retry(KeyWrite write, Deleter revoker) {
-    if (ledger.restart(write)) {
+    if (unconfirmed.restart(write)) {
       startEviction(write, revoker, List.of());
     }
     // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
-    return ledger.withLock(
+    return unconfirmed.withLock(
         () ->
             new WriteAttempt(
                 cache.engine(),
                 write.attempt,
-                write.attemptNanos,
+                write.attemptStartNanos,
                 write.guard != ReadGuard.DISTRUST));
   }
 
@@ -441,23 +441,23 @@ final class OrderedWrites implements Writes {
     if (range.isPattern()) {
       attempt = replayClear(range);
     } else {
-      KeyWrite write = ledger.latest(range);
+      KeyWrite write = unconfirmed.latest(range);
       attempt = write == null ? DONE : retry(write, write.deleter.forReplay()).outcome();
     }
     // A successful write leaves the queue, so any write that remains needs another attempt.
     return attempt.thenCompose(
         ignored ->
-            (range.isPattern() ? ledger.queuedClear(range) : ledger.latest(range)) == null
+            (range.isPattern() ? unconfirmed.queuedClear(range) : unconfirmed.latest(range)) == null
                 ? DONE
                 : CompletableFuture.failedFuture(new CancellationException()));
   }
 
   private CompletableFuture<?> replayClear(KeyRange range) {
-    PendingClear clear = ledger.queuedClear(range);
+    PendingClear clear = unconfirmed.queuedClear(range);
     if (clear == null) {
       return DONE;
     }
-    if (ledger.restart(clear)) {
+    if (unconfirmed.restart(clear)) {
       runClear(
           clear,
           WriteAttempt.call(clear.deleter::checkShards)
@@ -469,7 +469,7 @@ final class OrderedWrites implements Writes {
   @Override
   public CompletableFuture<?> resendUnconfirmed(Deleter spare) {
     List<CompletionStage<?>> all = new ArrayList<>();
-    for (KeyWrite write : ledger.unconfirmedKeys()) {
+    for (KeyWrite write : unconfirmed.unconfirmedKeys()) {
       byte[] key = write.key.bytes();
       all.add(
           spare
@@ -477,7 +477,7 @@ final class OrderedWrites implements Writes {
               .thenCompose(revoked -> spare.delete(key, write.digest))
               .thenRun(() -> recordOutcome(write, null, null)));
     }
-    for (PendingClear clear : ledger.unconfirmedClears()) {
+    for (PendingClear clear : unconfirmed.unconfirmedClears()) {
       byte[] pattern = clear.range.bytes();
       all.add(
           spare
@@ -490,17 +490,17 @@ final class OrderedWrites implements Writes {
   }
 
   int queued() {
-    return ledger.queue.size();
+    return unconfirmed.queue.size();
   }
 
   /** Replays the queue now, and again after the running writes, since those may fail too. */
   CompletableFuture<?> drain() {
-    return CompletableFuture.allOf(ledger.queue.flush(), ledger.whenAttemptsEnd())
-        .thenCompose(ended -> ledger.queue.flush());
+    return CompletableFuture.allOf(unconfirmed.queue.flush(), unconfirmed.whenAttemptsEnd())
+        .thenCompose(ended -> unconfirmed.queue.flush());
   }
 
   void close() {
-    int lost = ledger.queue.close();
+    int lost = unconfirmed.queue.close();
     if (lost > 0) {
       LOGGER.log(
           System.Logger.Level.WARNING,

@@ -29,13 +29,13 @@ final class RefreshSchedule {
   private static final long NO_EXPIRY_RECHECK_NANOS = 60 * SECOND_NANOS;
   private static final long ROUNDING_MILLIS = 2;
   private static final int WINDOW_LOAD_TIME_FACTOR = 3;
-  private static final int MAX_DOUBLINGS = 5;
+  private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
   /** The cap on TTLs, so that nanosecond arithmetic cannot overflow. */
   private static final Duration MAX_TTL = Duration.ofDays(3_650);
 
   private final Environment env;
-  private final double beta;
+  private final double earlyRefreshFactor;
   private final double refreshFraction;
   private final long minBackoffNanos;
   private final long maxLoadNanos;
@@ -47,18 +47,18 @@ final class RefreshSchedule {
 
   RefreshSchedule(Environment env, CacheConfiguration<?, ?> config) {
     this.env = env;
-    this.beta = config.earlyRefresh();
+    this.earlyRefreshFactor = config.earlyRefresh();
     this.refreshFraction = config.earlyRefreshAt();
     this.minBackoffNanos = Math.max(SECOND_NANOS, config.coolDown().toNanos());
     this.maxLoadNanos = config.maxLoadTime().toNanos();
   }
 
-  static long nanos(Duration timeToLive) {
+  static long toCappedNanos(Duration timeToLive) {
     return (timeToLive.compareTo(MAX_TTL) > 0 ? MAX_TTL : timeToLive).toNanos();
   }
 
   KeyState stateOf(byte[] key) {
-    return keys.of(key, env.nanoTime(), firstCheckNanos());
+    return keys.getOrCreate(key, env.nanoTime(), firstCheckNanos());
   }
 
   /** Returns the initial delay before a refresh check of a key whose expiry is unknown. */
@@ -73,14 +73,16 @@ final class RefreshSchedule {
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost increment only delays a refresh.
   boolean onHit(KeyState key) {
     long now = env.nanoTime();
-    if (key.hits < RefreshTable.HOT_HITS) {
-      if (beta > 0 && lastTtlNanos > 0 && now - key.hitsSinceNanos > lastTtlNanos) {
+    if (key.hits < RefreshTable.HOT_KEY_MIN_HITS) {
+      if (earlyRefreshFactor > 0 && lastTtlNanos > 0 && now - key.hitsSinceNanos > lastTtlNanos) {
         forget(key);
       }
       key.hits++;
     }
-    boolean hot = key.hits >= RefreshTable.HOT_HITS;
-    return now - key.nextCheckNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
+    boolean hot = key.hits >= RefreshTable.HOT_KEY_MIN_HITS;
+    return now - key.nextCheckNanos.get() >= 0
+        ? hot || earlyRefreshFactor == 0
+        : hot && !key.scheduled;
   }
 
   /** Returns whether this caller wins the race to request the refresh of a key that is due. */
@@ -97,17 +99,17 @@ final class RefreshSchedule {
 
   /** Returns how long before its expiry a value becomes due for a refresh. */
   private long windowNanos(KeyState key, long ttlNanos) {
-    if (beta == 0) {
+    if (earlyRefreshFactor == 0) {
       return (long) ((double) ttlNanos * (1 - refreshFraction));
     }
     long load = Math.max(key.loadNanos, MILLISECONDS.toNanos(loadTimes.usualMillis()));
     long window =
         Math.max(MIN_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_LOAD_TIME_FACTOR * load);
-    return Math.min(ttlNanos / 2, (long) (beta * (double) window));
+    return Math.min(ttlNanos / 2, (long) (earlyRefreshFactor * (double) window));
   }
 
   /** Schedules the next check from a value's remaining TTL, which is 0 if it never expires. */
-  void onExpiry(KeyState key, long leftNanos, long ttlNanos) {
+  void recordRemainingTtl(KeyState key, long leftNanos, long ttlNanos) {
     if (ttlNanos > 0) {
       lastTtlNanos = ttlNanos;
     }
@@ -123,7 +125,7 @@ final class RefreshSchedule {
    */
   private long untilDue(KeyState key, long leftNanos, long ttlNanos) {
     double asNew =
-        beta > 0
+        earlyRefreshFactor > 0
             ? (double) leftNanos / 2
             : Math.min(
                 (double) ttlNanos * refreshFraction,
@@ -139,7 +141,7 @@ final class RefreshSchedule {
    */
   @Nullable StoredEntry refreshCondition(KeyState key, long ttlNanos) {
     if (ttlNanos == 0) {
-      onExpiry(key, 0, 0);
+      recordRemainingTtl(key, 0, 0);
       return null;
     }
     KnownExpiry seen = key.expiry;
@@ -176,7 +178,7 @@ final class RefreshSchedule {
   private void onNewValue(KeyState key, long ttlNanos) {
     key.hits = 0;
     key.hitsSinceNanos = env.nanoTime();
-    onExpiry(key, ttlNanos, ttlNanos);
+    recordRemainingTtl(key, ttlNanos, ttlNanos);
   }
 
   void onGranted(KeyState key) {
@@ -191,7 +193,7 @@ final class RefreshSchedule {
   /** Backs off exponentially, up to a limit, after a refresh that stored nothing. */
   void backOff(KeyState key, long loadNanos) {
     int failures = key.failures;
-    key.failures = Math.min(MAX_DOUBLINGS, failures + 1);
+    key.failures = Math.min(MAX_BACKOFF_DOUBLINGS, failures + 1);
     scheduleCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
   }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * hashes, never keys. Races and collisions only cost or delay a request to the store.
  */
 final class RefreshTable {
-  static final int HOT_HITS = 8;
+  static final int HOT_KEY_MIN_HITS = 8;
 
   private static final int SLOTS = 16_384;
   private static final int SLOTS_PER_SET = 4;
@@ -34,7 +34,7 @@ final class RefreshTable {
     /** Whether {@link #nextCheckNanos} is based on the value's TTL or a backoff, not on a guess. */
     volatile boolean scheduled;
 
-    /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_HITS}. */
+    /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
     volatile int hits;
 
     volatile long hitsSinceNanos;
@@ -75,7 +75,7 @@ final class RefreshTable {
    *
    * @param firstCheckNanos the delay before a new key's first refresh check
    */
-  KeyState of(byte[] key, long nowNanos, long firstCheckNanos) {
+  KeyState getOrCreate(byte[] key, long nowNanos, long firstCheckNanos) {
     long hash = hash(key);
     int first = (int) hash & (SLOTS - SLOTS_PER_SET);
     int coldest = first;
@@ -99,7 +99,7 @@ final class RefreshTable {
   /** Ranks a key for retention. A key that is long overdue is no longer read, and ranks lowest. */
   private static int retentionRank(KeyState key, long nowNanos) {
     if (key.refreshing) {
-      return HOT_HITS + 1;
+      return HOT_KEY_MIN_HITS + 1;
     }
     long overdue = nowNanos - key.nextCheckNanos.get();
     return overdue > key.nextCheckNanos.get() - key.hitsSinceNanos ? 0 : key.hits;

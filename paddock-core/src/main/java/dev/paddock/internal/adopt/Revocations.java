@@ -42,15 +42,15 @@ final class Revocations {
 
   private final CacheParts<?, ?> cache;
   private final FlightTable<?, ?> flights;
-  private final UnconfirmedWrites ledger;
+  private final UnconfirmedWrites unconfirmed;
 
   /** The revocations in progress, by the application's Redis key. */
   private final Map<KeyRange, WriteAttempt> running = new ConcurrentHashMap<>();
 
-  Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, UnconfirmedWrites ledger) {
+  Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, UnconfirmedWrites unconfirmed) {
     this.cache = cache;
     this.flights = flights;
-    this.ledger = ledger;
+    this.unconfirmed = unconfirmed;
   }
 
   boolean isEmpty() {
@@ -61,11 +61,11 @@ final class Revocations {
    * Returns the revocation that a reader of the key must wait for, if any. If a pattern revocation
    * covers the key, this revokes the key separately, so that the reader need not wait for the scan.
    */
-  @Nullable WriteAttempt pending(KeyRange key) {
+  @Nullable WriteAttempt revocationToAwait(KeyRange key) {
     Runnable own =
-        ledger.<@Nullable Runnable>withLock(
+        unconfirmed.<@Nullable Runnable>withLock(
             () -> {
-              Deleter deleter = ledger.takeOverRevocation(key);
+              Deleter deleter = unconfirmed.takeOverRevocation(key);
               return deleter == null
                   ? null
                   : register(List.of(key), deleter, List.of(), new CompletableFuture<>());
@@ -73,7 +73,7 @@ final class Revocations {
     if (own != null) {
       own.run();
     }
-    return running.get(key.onRouteOf(KeyRange.ALL));
+    return running.get(key.withSignalPrefixLike(KeyRange.ALL));
   }
 
   /**
@@ -87,10 +87,12 @@ final class Revocations {
     }
     if (changed.isPattern()) {
       Predicate<KeyRange> matcher = changed.matcher();
-      flights.inProcessKeys().removeIf(key -> matcher.test(range(key).onRouteOf(changed)));
+      flights
+          .inProcessKeys()
+          .removeIf(key -> matcher.test(toKeyRange(key).withSignalPrefixLike(changed)));
     } else {
       valueAndSignalKeys(changed)
-          .forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));
+          .forEach(key -> flights.inProcessKeys().remove(unconfirmed.toStoreKey(key)));
     }
   }
 
@@ -113,12 +115,12 @@ final class Revocations {
       register(batch, deleter, ownOfBatch, done).run();
     }
     for (KeyRange pattern : ranges.stream().filter(KeyRange::isPattern).toList()) {
-      PendingClear clear = ledger.add(pattern, deleter, State.REVOKING);
+      PendingClear clear = unconfirmed.add(pattern, deleter, State.REVOKING);
       commands.add(clear.attempt);
       revoke(new Change(pattern, null, deleter, own), clear)
           .whenComplete(
               (ignored, failure) -> {
-                ledger.forget(clear);
+                unconfirmed.forget(clear);
                 clear.attempt.complete(true);
               });
     }
@@ -129,12 +131,13 @@ final class Revocations {
   private Runnable register(
       List<KeyRange> keys, Deleter deleter, List<Grant> own, CompletableFuture<Boolean> done) {
     WriteAttempt attempt = new WriteAttempt(cache.engine(), done);
-    keys.forEach(key -> running.put(key.onRouteOf(KeyRange.ALL), attempt));
+    keys.forEach(key -> running.put(key.withSignalPrefixLike(KeyRange.ALL), attempt));
     return () ->
         revoke(keys, null, deleter, own)
             .whenComplete(
                 (ignored, failure) -> {
-                  keys.forEach(key -> running.remove(key.onRouteOf(KeyRange.ALL), attempt));
+                  keys.forEach(
+                      key -> running.remove(key.withSignalPrefixLike(KeyRange.ALL), attempt));
                   done.complete(true);
                 });
   }
@@ -144,7 +147,7 @@ final class Revocations {
       detach(change.range());
       return CompletableFuture.completedFuture(true);
     }
-    return revoke(List.of(change.range()), change.value(), change.deleter(), change.own());
+    return revoke(List.of(change.range()), change.value(), change.deleter(), change.ownGrants());
   }
 
   private CompletableFuture<?> revoke(
@@ -154,7 +157,8 @@ final class Revocations {
     List<Supplier<CompletionStage<?>>> commands = new ArrayList<>();
     for (KeyRange key : keys.stream().flatMap(Revocations::valueAndSignalKeys).toList()) {
       GrantedLoad<?, ?> own = callerLoadsOfKey(grants, key).findAny().orElse(null);
-      detach.add(own == null ? () -> flights.detach(ledger.toStoreKey(key)) : own::detachOthers);
+      detach.add(
+          own == null ? () -> flights.detach(unconfirmed.toStoreKey(key)) : own::detachOthers);
       String owner = own == null ? null : own.owner();
       if (own != null && owner != null) {
         String replaces = value == null ? null : RawValues.digest(value);
@@ -181,8 +185,8 @@ final class Revocations {
   }
 
   void detach(KeyRange key) {
-    flights.detach(ledger.toStoreKey(key));
-    flights.detach(ledger.toStoreKey(key.toggleSignalPrefix()));
+    flights.detach(unconfirmed.toStoreKey(key));
+    flights.detach(unconfirmed.toStoreKey(key.toggleSignalPrefix()));
   }
 
   /** Runs {@code detach} before a command, and again after it for loads that began in between. */
@@ -194,9 +198,9 @@ final class Revocations {
 
   CompletableFuture<?> revoke(Change change, PendingClear clear) {
     List<KeyRange> own = ownKeys(change, clear);
-    CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.own());
+    CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.ownGrants());
     if (clear.state == State.REVOKING) {
-      own.forEach(key -> ledger.withLock(() -> clear.exemptKeys.put(key, true)));
+      own.forEach(key -> unconfirmed.withLock(() -> clear.exemptKeys.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
     // A foreground clear also deletes keys written after it began, so revoke their leases too.
@@ -206,13 +210,13 @@ final class Revocations {
   /** Revokes the leases that a clear covers, except those that a later write has revoked. */
   CompletableFuture<?> revokeAll(PendingClear clear) {
     return revokeAll(
-        clear, key -> ledger.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
+        clear, key -> unconfirmed.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
   }
 
   private CompletableFuture<?> revokeAll(PendingClear clear, Predicate<KeyRange> exempt) {
     Predicate<KeyRange> due = key -> clear.matches(key) && !exempt.test(key);
     return detachAround(
-        () -> flights.detachAll(key -> due.test(range(key).onRouteOf(clear.range))),
+        () -> flights.detachAll(key -> due.test(toKeyRange(key).withSignalPrefixLike(clear.range))),
         () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
@@ -229,16 +233,16 @@ final class Revocations {
 
   /** Returns the loads of the changed key whose own loader is making this change. */
   List<GrantedLoad<?, ?>> callerLoadsOfKey(Change change) {
-    return change.own().isEmpty()
+    return change.ownGrants().isEmpty()
         ? List.of()
         : valueAndSignalKeys(change.range())
-            .flatMap(key -> callerLoadsOfKey(change.own(), key))
+            .flatMap(key -> callerLoadsOfKey(change.ownGrants(), key))
             .toList();
   }
 
   List<KeyRange> ownKeys(Change change, PendingClear clear) {
-    return ownLoads(change.own())
-        .map(load -> load.key().onRouteOf(clear.range))
+    return ownLoads(change.ownGrants())
+        .map(load -> load.key().withSignalPrefixLike(clear.range))
         .filter(clear::matches)
         .toList();
   }
@@ -247,7 +251,7 @@ final class Revocations {
     return Stream.of(key, key.toggleSignalPrefix());
   }
 
-  private KeyRange range(StoreKey key) {
+  private KeyRange toKeyRange(StoreKey key) {
     byte[] bytes = key.bytes();
     return KeyRange.key(Arrays.copyOfRange(bytes, cache.space().prefix().length, bytes.length));
   }

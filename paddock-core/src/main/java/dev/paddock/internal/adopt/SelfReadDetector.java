@@ -52,12 +52,12 @@ final class SelfReadDetector {
     if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
     }
-    boolean quick = isQuick(key, loadNanos);
+    boolean quick = isSuspiciouslyFast(key, loadNanos);
     key.suspectedSelfRead = quick ? key.expiry : null;
     return quick;
   }
 
-  private boolean isQuick(KeyState key, long loadNanos) {
+  private boolean isSuspiciouslyFast(KeyState key, long loadNanos) {
     // Ignore the key's own load time if it was as short as a read: that load may have read the
     // cache too.
     long missNanos =

@@ -43,7 +43,7 @@ final class UnconfirmedWrites {
 
   /** The decision on whether a write may send its command now. */
   sealed interface SendDecision {
-    /** Send the command, and call {@link #onSent} when it has succeeded or failed. */
+    /** Send the command, and call {@link #onCommandEnded} when it has succeeded or failed. */
     record Send() implements SendDecision {}
 
     /** Ask again when another command on the key has ended. */
@@ -139,7 +139,7 @@ final class UnconfirmedWrites {
           if (background) {
             write.guardAtLeast(isPut ? ReadGuard.WAIT : ReadGuard.DISTRUST);
           }
-          if (isCleared(key)) {
+          if (isCoveredByPendingClear(key)) {
             write.guard = ReadGuard.DISTRUST;
           }
           for (PendingClear clear : clears) {
@@ -155,13 +155,13 @@ final class UnconfirmedWrites {
   private KeyWrite supersede(KeyRange key, Deleter deleter, boolean isPut) {
     KeyWrite write = new KeyWrite(key, deleter, isPut, sequence++, now());
     KeyWrite before = keys.put(key, write);
-    write.replacedAnother = before != null;
+    write.supersededEarlierWrite = before != null;
     write.guard = before == null ? ReadGuard.NONE : before.guard;
     return write;
   }
 
   /** Returns whether a key is covered by a clear that has returned but is still unconfirmed. */
-  private boolean isCleared(KeyRange key) {
+  private boolean isCoveredByPendingClear(KeyRange key) {
     return !clears.isEmpty()
         && clears.stream().anyMatch(clear -> clear.guardsReads() && clear.covers(key));
   }
@@ -228,7 +228,7 @@ final class UnconfirmedWrites {
           boolean due = write.failed && write.attempt.isDone();
           if (due) {
             write.attempt = new CompletableFuture<>();
-            write.attemptNanos = now();
+            write.attemptStartNanos = now();
           }
           return due;
         });
@@ -244,7 +244,7 @@ final class UnconfirmedWrites {
           KeyWrite latest = keys.get(write.key);
           CompletableFuture<?> busy = runningCommands(write.key);
           if (latest == null) {
-            return new SendDecision.Skip(completedFuture(!isCleared(write.key)));
+            return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
           }
           if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
             return new SendDecision.Skip(latest.attempt);
@@ -257,7 +257,7 @@ final class UnconfirmedWrites {
         });
   }
 
-  void onSent(KeyWrite write) {
+  void onCommandEnded(KeyWrite write) {
     requireNonNull(withLock(() -> commandsInFlight.remove(write.key))).complete(true);
   }
 
@@ -300,7 +300,7 @@ final class UnconfirmedWrites {
           if (latest != write || write.failed) {
             return true;
           }
-          if (write.startedByReader && !write.replacedAnother) {
+          if (write.startedByReader && !write.supersededEarlierWrite) {
             keys.remove(write.key);
             return true;
           }
@@ -354,7 +354,7 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           KeyWrite latest = keys.get(key);
-          return (latest != null && latest.guard != ReadGuard.NONE) || isCleared(key);
+          return (latest != null && latest.guard != ReadGuard.NONE) || isCoveredByPendingClear(key);
         });
   }
 

@@ -49,9 +49,9 @@ final class AsideRead<V, E extends Exception> {
     coordinator.onRead(key.engineKey(), hit);
     if (found != null && hit) {
       AppKey.Hit<V> due = hitToRefresh(found);
-      return due == null ? found : claim(due);
+      return due == null ? found : loadOrWait(due);
     }
-    key.rejected = found;
+    key.rejectedValue = found;
     key.checkTimeToLive();
     if (isLoadingOnThisThread()) {
       return key.load(loader);
@@ -65,7 +65,7 @@ final class AsideRead<V, E extends Exception> {
     } else {
       key.dropFillAtCommit();
     }
-    return claim(null);
+    return loadOrWait(null);
   }
 
   private @Nullable V storeWithoutLease(@Nullable V value) {
@@ -78,7 +78,7 @@ final class AsideRead<V, E extends Exception> {
   }
 
   private boolean mayTakeLease() {
-    WriteTiming timing = key.timing();
+    WriteTiming timing = key.writeTiming();
     return timing == WriteTiming.IMMEDIATE
         || (timing == WriteTiming.AT_COMMIT && !key.holdsTooManyFills());
   }
@@ -128,7 +128,7 @@ final class AsideRead<V, E extends Exception> {
     Writes.Pending pending =
         key.<Writes.@Nullable Pending>send(
             () -> writes.pending(key.engineKey()), write -> write == null || write.isDone());
-    RuntimeException outage = key.outage();
+    RuntimeException outage = key.earlierRedisFailure();
     if (outage != null) {
       throw outage;
     }
@@ -138,7 +138,7 @@ final class AsideRead<V, E extends Exception> {
   }
 
   @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
-  private @Nullable V claim(AppKey.@Nullable Hit<V> due) throws E {
+  private @Nullable V loadOrWait(AppKey.@Nullable Hit<V> due) throws E {
     // The loader's class identifies the call site. No argument is known apart from the key.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
@@ -166,7 +166,7 @@ final class AsideRead<V, E extends Exception> {
       if (missed && (key.sharingScope == SharingScope.CALLER || key.bypass() != null)) {
         result.write();
       }
-    } else if (load.followsEviction() && key.timing() == WriteTiming.AT_COMMIT) {
+    } else if (load.followsEviction() && key.writeTiming() == WriteTiming.AT_COMMIT) {
       // A fill would reach Redis before the transaction's queued write, which would then overwrite
       // it.
       result.write();
@@ -191,7 +191,7 @@ final class AsideRead<V, E extends Exception> {
     }
     Supplier<Fill> fill =
         () -> load.fill(bytes, result.timeToLive(), completedFuture(true), true).join();
-    if (missed && key.timing() == WriteTiming.AT_COMMIT) {
+    if (missed && key.writeTiming() == WriteTiming.AT_COMMIT) {
       load.defer();
       key.fillAtCommit(
           load,
@@ -201,10 +201,10 @@ final class AsideRead<V, E extends Exception> {
       return;
     }
     Fill outcome = fill.get();
-    if (missed && key.outage() == null && outcome == Fill.UNPROTECTED) {
+    if (missed && key.earlierRedisFailure() == null && outcome == Fill.UNPROTECTED) {
       // Redis answers the application but not the engine, perhaps because of an ACL.
       result.writeIfAbsent();
-    } else if (missed && key.outage() == null && outcome == Fill.REFUSED) {
+    } else if (missed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
       key.runIgnoringOutage(key::checkType);
     }
   }

@@ -19,7 +19,7 @@ import java.util.function.Function;
 
 /** Deletes several keys in batches. If a batch is replayed, each key is a separate write. */
 final class BatchDelete<V> {
-  private static final int BATCH = 250;
+  private static final int BATCH_SIZE = 250;
 
   private final List<AsideKey<V>> keys;
   private final AsideKey<V> first;
@@ -34,12 +34,12 @@ final class BatchDelete<V> {
   void run() {
     boolean replayed = first.hasEngine();
     if (replayed) {
-      keys.forEach(key -> OpenLoad.onChange(key.id()));
+      keys.forEach(key -> OpenLoad.markKeyChanged(key.id()));
       List<KeyRange> ranges = keys.stream().map(BatchDelete::range).toList();
       replayed = !new AsideWrite<>(first, writer).prepareUntrackedWrite(ranges, true);
     }
-    for (int from = 0; from < keys.size(); from += BATCH) {
-      List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
+    for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
+      List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
       if (!replayed) {
         delete(batch);
         continue;
@@ -70,7 +70,7 @@ final class BatchDelete<V> {
     Function<Deleter, CompletableFuture<?>> start =
         deleter -> {
           batch.forEach(key -> writes.add(begin(key, deleter)));
-          return all(writes, own ? Write::revoke : Write::remove);
+          return runOnAll(writes, own ? Write::revoke : Write::remove);
         };
     try {
       first.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
@@ -80,7 +80,7 @@ final class BatchDelete<V> {
           : new StoreException("a delete failed", e.getCause(), true);
     }
     if (own) {
-      all(writes, Write::whenReadyToSend).join();
+      runOnAll(writes, Write::whenReadyToSend).join();
       delete(batch);
     }
   }
@@ -99,7 +99,7 @@ final class BatchDelete<V> {
     return KeyRange.key(key.engineKey());
   }
 
-  private static CompletableFuture<?> all(
+  private static CompletableFuture<?> runOnAll(
       List<Write> writes, Function<Write, CompletableFuture<?>> step) {
     return CompletableFuture.allOf(writes.stream().map(step).toArray(CompletableFuture[]::new));
   }

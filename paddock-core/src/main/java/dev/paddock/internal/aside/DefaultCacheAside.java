@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
 
-  private static final ValuePolicy<Object> ANY = ValuePolicy.of(Object.class);
+  private static final ValuePolicy<Object> ACCEPT_ALL = ValuePolicy.of(Object.class);
 
   private final Function<K, AsideKey<V>> keys;
 
@@ -33,13 +33,13 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
   @Override
   public <T extends V, E extends Exception> @Nullable T get(
       K key, Duration timeToLive, ValueLoader<T, E> loader) throws E {
-    return read(key, ANY, requireNonNull(timeToLive, "timeToLive"), loader);
+    return read(key, ACCEPT_ALL, requireNonNull(timeToLive, "timeToLive"), loader);
   }
 
   @Override
   public <T extends V, E extends Exception> @Nullable T get(K key, ValueLoader<T, E> loader)
       throws E {
-    return read(key, ANY, null, loader);
+    return read(key, ACCEPT_ALL, null, loader);
   }
 
   @Override
@@ -53,7 +53,7 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
       K key, ValuePolicy<? super T> policy, @Nullable Duration timeToLive, ValueLoader<T, E> loader)
       throws E {
     requireNonNull(loader, "loader");
-    AsideKey<V> access = of(key);
+    AsideKey<V> access = asideKey(key);
     access.policy = (ValuePolicy<V>) policy;
     access.requestedTtl = timeToLive;
     Bypass bypass = access.bypass();
@@ -65,22 +65,24 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
 
   @Override
   public void put(K key, V value, Duration timeToLive) {
-    new AsideWrite<>(of(key)).put(requireNonNull(value, "value"), checked(timeToLive));
+    new AsideWrite<>(asideKey(key))
+        .put(requireNonNull(value, "value"), checkTimeToLive(timeToLive));
   }
 
   @Override
   public void put(K key, V value) {
-    new AsideWrite<>(of(key)).put(requireNonNull(value, "value"), null);
+    new AsideWrite<>(asideKey(key)).put(requireNonNull(value, "value"), null);
   }
 
   @Override
   public void delete(K key) {
-    new AsideWrite<>(of(key)).delete();
+    new AsideWrite<>(asideKey(key)).delete();
   }
 
   @Override
   public void deleteAll(Collection<? extends K> keys) {
-    List<AsideKey<V>> all = requireNonNull(keys, "keys").stream().distinct().map(this::of).toList();
+    List<AsideKey<V>> all =
+        requireNonNull(keys, "keys").stream().distinct().map(this::asideKey).toList();
     if (!all.isEmpty()) {
       new BatchDelete<>(all).run();
     }
@@ -88,14 +90,14 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
 
   @Override
   public void deleteMatching(K pattern) {
-    new AsideWrite<>(of(requireNonNull(pattern, "pattern"))).deleteMatching();
+    new AsideWrite<>(asideKey(requireNonNull(pattern, "pattern"))).deleteMatching();
   }
 
-  private AsideKey<V> of(K key) {
+  private AsideKey<V> asideKey(K key) {
     return keys.apply(requireNonNull(key, "key"));
   }
 
-  static Duration checked(Duration timeToLive) {
+  static Duration checkTimeToLive(Duration timeToLive) {
     if (requireNonNull(timeToLive, "timeToLive").compareTo(MIN_TTL) < 0) {
       throw new IllegalArgumentException("timeToLive must be at least 1 ms, is " + timeToLive);
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record PlainRead<V, E extends Exception>(
     AsideKey<V> key, ValueLoader<? extends V, E> loader, @Nullable Observation observation) {
   @Nullable V get() throws E {
-    V value = observation == null ? hit() : observation.<V>read(this::hit);
+    V value = observation == null ? readHit() : observation.<V>read(this::readHit);
     if (value != null) {
       return value;
     }
@@ -31,15 +31,15 @@ record PlainRead<V, E extends Exception>(
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
       // An extra read would add an unexpected reply to the caller's pipeline or MULTI.
-      if (observation != null && key.timing() != WriteTiming.UNKNOWN) {
-        observation.sampleAvoidableLoad(this::hit);
+      if (observation != null && key.writeTiming() != WriteTiming.UNKNOWN) {
+        observation.sampleAvoidableLoad(this::readHit);
       }
       result.write();
     }
     return value;
   }
 
-  private @Nullable V hit() {
+  private @Nullable V readHit() {
     V stored = key.read();
     return key.isHit(stored) ? stored : null;
   }

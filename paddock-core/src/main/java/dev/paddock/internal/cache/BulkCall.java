@@ -114,7 +114,7 @@ final class BulkCall<K, V> extends Call<K, V> {
 
   /** Returns the result, or null if the call has not succeeded. */
   @SuppressWarnings("unchecked") // Only answer() stores a Lookup.
-  @Nullable Lookup<V> found() {
+  @Nullable Lookup<V> resultOrNull() {
     return outcome.get() instanceof Lookup<?> lookup ? (Lookup<V>) lookup : null;
   }
 

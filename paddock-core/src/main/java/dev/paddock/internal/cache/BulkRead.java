@@ -310,7 +310,7 @@ final class BulkRead<K, V> {
       K key = keys.get(i);
       BulkCall<K, V> call = requireNonNull(calls.get(storeKeys.get(i)));
       Throwable failure = call.failure();
-      Lookup<V> found = call.found();
+      Lookup<V> found = call.resultOrNull();
       V value = found == null ? null : found.value();
       if (failure != null) {
         failures.put(key, failure);
@@ -358,7 +358,8 @@ final class BulkRead<K, V> {
   }
 
   /** Returns the values, or throws if any key has failed. */
-  static <K, V> Map<K, V> values(String cache, Collection<?> asked, BulkResult<K, V> result) {
+  static <K, V> Map<K, V> valuesOrThrow(
+      String cache, Collection<?> asked, BulkResult<K, V> result) {
     if (result.isComplete()) {
       return result.values();
     }

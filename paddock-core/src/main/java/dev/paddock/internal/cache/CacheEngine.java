@@ -51,7 +51,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   private final CacheCoordinator<K, V> coordinator;
 
   /** Batches single reads for the cache's bulk loader; null if it has none. */
-  private final @Nullable CoalescedLoads<K, V> coalesced;
+  private final @Nullable CoalescedLoads<K, V> coalescingLoader;
 
   CacheEngine(CacheParts<K, V> parts, LoadGate gate) {
     this.engine = parts.engine();
@@ -62,7 +62,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     this.coordinator = new CacheCoordinator<>(parts, reads.flights, defaults, () -> reads.enabled);
     this.writePath = new WritePath(parts, reads.flights, coordinator);
     BulkLoader<K, V> bulkLoader = config.bulkLoader();
-    this.coalesced = bulkLoader == null ? null : new CoalescedLoads<>(parts, bulkLoader);
+    this.coalescingLoader = bulkLoader == null ? null : new CoalescedLoads<>(parts, bulkLoader);
   }
 
   @Override
@@ -212,7 +212,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   @Override
   public Map<K, V> getAll(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
-    return BulkRead.values(name(), keys, tryGetAll(keys, loader, options));
+    return BulkRead.valuesOrThrow(name(), keys, tryGetAll(keys, loader, options));
   }
 
   @Override
@@ -223,7 +223,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       return CompletableFuture.completedFuture(BulkRead.<K, V>emptyResult().values());
     }
     read.begin();
-    return read.resultFuture(result -> BulkRead.values(name(), keys, result));
+    return read.resultFuture(result -> BulkRead.valuesOrThrow(name(), keys, result));
   }
 
   @Override
@@ -306,7 +306,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   private Loader<K, V> defaultLoader() {
     Loader<K, V> loader = config.loader();
     if (loader == null) {
-      loader = coalesced;
+      loader = coalescingLoader;
     }
     if (loader == null) {
       throw new IllegalStateException(
@@ -436,12 +436,12 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     WritePath.await(
         clearAsync(),
         "clearing",
-        () -> writePath.invalidations.queueInterruptedTag(Barriers.ALL, null));
+        () -> writePath.invalidations.queueInterruptedTag(Barriers.CACHE_LABEL, null));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> clearAsync() {
-    return invalidateTagOrAll(Barriers.ALL, null, "clear");
+    return invalidateTagOrAll(Barriers.CACHE_LABEL, null, "clear");
   }
 
   @Override

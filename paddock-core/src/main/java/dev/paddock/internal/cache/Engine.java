@@ -47,10 +47,10 @@ import org.jspecify.annotations.Nullable;
 public final class Engine {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  private static final long CLOSE_MILLIS = 5_000;
+  private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   /** How long pending writes may delay closing, beyond one command timeout. */
-  private static final long DRAIN_MILLIS = 4_000;
+  private static final long DRAIN_TIMEOUT_MILLIS = 4_000;
 
   /** An arbitrary key, which selects the server whose clock offset is reported. */
   private static final StoreKey ANY_KEY = StoreKey.of(new byte[0], "paddock".getBytes(UTF_8));
@@ -195,7 +195,7 @@ public final class Engine {
     return new PaddockState(
         !context.isClosed(),
         connected || unneeded,
-        gateways().mapToInt(Gateway::silentShards).max().orElse(0),
+        gateways().mapToInt(Gateway::openCircuitCount).max().orElse(0),
         gateways()
             .flatMap(each -> Stream.ofNullable(each.sinceFailure()))
             .min(Duration::compareTo)
@@ -215,7 +215,7 @@ public final class Engine {
         new Thread(
             () -> {
               await(drain(false));
-              caches.values().forEach(cache -> cache.writePath.invalidations.logLost());
+              caches.values().forEach(cache -> cache.writePath.invalidations.logUnconfirmed());
             },
             "paddock-shutdown");
     shutdownHook.set(thread);
@@ -263,7 +263,7 @@ public final class Engine {
     try {
       return env.schedule(
           () -> limit.complete(null),
-          TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS + 2 * gateway.timeoutMillis()));
+          TimeUnit.MILLISECONDS.toNanos(CLOSE_TIMEOUT_MILLIS + 2 * gateway.timeoutMillis()));
     } catch (RejectedExecutionException e) {
       return null;
     }
@@ -303,7 +303,7 @@ public final class Engine {
                   "Stopping before the store has confirmed all writes; some may be lost");
               drained.complete(null);
             },
-            TimeUnit.MILLISECONDS.toNanos(DRAIN_MILLIS + gateway.timeoutMillis()));
+            TimeUnit.MILLISECONDS.toNanos(DRAIN_TIMEOUT_MILLIS + gateway.timeoutMillis()));
     var unused =
         CompletableFuture.allOf(work.toArray(CompletableFuture[]::new))
             .whenComplete(

@@ -40,7 +40,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   private final FillStore store;
   private final Map<String, CacheEngine<?, ?>> caches;
   private final Deadlines deadlines;
-  private final RecentGenerations recent;
+  private final RecentGenerations recentGenerations;
 
   EngineInvalidator(EngineContext engine, Map<String, CacheEngine<?, ?>> caches) {
     this.engine = engine;
@@ -49,7 +49,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     this.deadlines =
         new Deadlines(
             engine.env(), TimeUnit.MILLISECONDS.toNanos(engine.gateway().timeoutMillis()));
-    this.recent = new RecentGenerations(engine.env());
+    this.recentGenerations = new RecentGenerations(engine.env());
   }
 
   @Override
@@ -73,7 +73,10 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     Barriers barriers = engineOf(cache).parts.barriers();
     if (barriers == null) {
       throw new IllegalStateException(
-          "cache " + cache.name() + " was built without tags: set tagLag to use " + method(tag));
+          "cache "
+              + cache.name()
+              + " was built without tags: set tagLag to use "
+              + apiMethodName(tag));
     }
     BarrierRequest request = barriers.request(label(tag));
     StoreKey target = StoreKey.of(request.space(), tag == null ? new byte[0] : tag.getBytes(UTF_8));
@@ -124,13 +127,16 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     StoreKey key = writtenKey(invalidation);
     Supplier<CompletableFuture<Generation>> read =
         () -> call(key, () -> store.generation(key, allShards));
-    return allShards ? recent.ofAllShards(read) : recent.refresh(store.shardOf(key), read);
+    return allShards
+        ? recentGenerations.ofAllShards(read)
+        : recentGenerations.refresh(store.shardOf(key), read);
   }
 
   @Override
   public CompletionStage<Generation> recentGeneration(Invalidation invalidation) {
     StoreKey key = writtenKey(invalidation);
-    return recent.get(store.shardOf(key), () -> call(key, () -> store.generation(key, false)));
+    return recentGenerations.get(
+        store.shardOf(key), () -> call(key, () -> store.generation(key, false)));
   }
 
   @Override
@@ -188,10 +194,10 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   }
 
   private static String label(@Nullable String tag) {
-    return tag == null ? Barriers.ALL : Barriers.labelOf(tag);
+    return tag == null ? Barriers.CACHE_LABEL : Barriers.labelOf(tag);
   }
 
-  private static String method(@Nullable String tag) {
+  private static String apiMethodName(@Nullable String tag) {
     return tag == null ? "clear" : "invalidateTag";
   }
 
@@ -209,7 +215,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
           }
 
           @Override
-          protected void expired() {
+          protected void onExpired() {
             result.completeExceptionally(
                 new StoreException("the store did not reply within commandTimeout", null, true));
           }

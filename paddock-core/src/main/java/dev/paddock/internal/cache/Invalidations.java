@@ -71,7 +71,8 @@ final class Invalidations {
   private final long holdOffMillis;
   private final PendingInvalidations pending;
   private final ReplayQueue<Target> queue;
-  private final AtomicReference<Environment.Timer> secondClear = new AtomicReference<>(() -> {});
+  private final AtomicReference<Environment.Timer> clearAfterHoldOffTimer =
+      new AtomicReference<>(() -> {});
   private volatile boolean closed;
 
   Invalidations(CacheParts<?, ?> cache, FlightTable<?, ?> flights) {
@@ -133,7 +134,7 @@ final class Invalidations {
       Consumer<@Nullable StoreException> then) {
     BarrierRequest request = barriers.request(label);
     Runnable dequeue = queue.supersede(new Target(request.key(), true));
-    barriers.raise(
+    barriers.invalidate(
         label,
         (@Nullable Long millis, @Nullable StoreException error) -> {
           if (millis == null) {
@@ -222,10 +223,10 @@ final class Invalidations {
     boolean cleared =
         barriers != null
             && queue.replaceAll(
-                new Target(barriers.keyOf(Barriers.ALL), true),
-                () -> replayTag(barriers, Barriers.ALL, null));
+                new Target(barriers.keyOf(Barriers.CACHE_LABEL), true),
+                () -> replayTag(barriers, Barriers.CACHE_LABEL, null));
     if (!cleared) {
-      pending.dropped().add(key, other -> offerKey(other, true));
+      pending.droppedKeys().add(key, other -> offerKey(other, true));
     } else if (holdOffMillis > 0) {
       clearAfterHoldOff();
     }
@@ -236,8 +237,12 @@ final class Invalidations {
   /** Clears again after {@code holdOff}, to remove values loaded from a lagging source. */
   private void clearAfterHoldOff() {
     Runnable clear =
-        () -> invalidateTag(requireNonNull(cache.barriers()), Barriers.ALL, null, failure -> {});
-    secondClear.getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L)).cancel();
+        () ->
+            invalidateTag(
+                requireNonNull(cache.barriers()), Barriers.CACHE_LABEL, null, failure -> {});
+    clearAfterHoldOffTimer
+        .getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L))
+        .cancel();
   }
 
   private CompletionStage<?> replayKey(StoreKey key, boolean hard) {
@@ -280,13 +285,13 @@ final class Invalidations {
 
   void close() {
     closed = true;
-    secondClear.getAndSet(() -> {}).cancel();
+    clearAfterHoldOffTimer.getAndSet(() -> {}).cancel();
     queue.close();
-    logLost();
+    logUnconfirmed();
   }
 
   /** Logs how many invalidations are unconfirmed, but no keys or tags, which may be sensitive. */
-  void logLost() {
+  void logUnconfirmed() {
     long tags = queue.targets().stream().filter(Target::tag).count();
     int all = queue.size();
     if (all > 0) {

@@ -37,7 +37,8 @@ final class ReadCoalescer<K, V> {
   private final Gateway gateway;
   private final OnRead<K, V> onRead;
   private final OnMissing<K, V> onMissing;
-  private final ConcurrentHashMap<StoreKey, WaitingCalls<K, V>> slots = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<StoreKey, WaitingCalls<K, V>> waitingByKey =
+      new ConcurrentHashMap<>();
 
   ReadCoalescer(String cache, Gateway gateway, OnRead<K, V> onRead, OnMissing<K, V> onMissing) {
     this.cache = cache;
@@ -103,10 +104,10 @@ final class ReadCoalescer<K, V> {
 
   private void read(Call<K, V> call, boolean mayBlock) {
     while (true) {
-      WaitingCalls<K, V> slot = slots.get(call.storeKey);
+      WaitingCalls<K, V> slot = waitingByKey.get(call.storeKey);
       if (slot == null) {
         WaitingCalls<K, V> mine = new WaitingCalls<>();
-        slot = slots.putIfAbsent(call.storeKey, mine);
+        slot = waitingByKey.putIfAbsent(call.storeKey, mine);
         if (slot == null) {
           send(mine, call, mayBlock);
           return;
@@ -207,7 +208,7 @@ final class ReadCoalescer<K, V> {
         return;
       }
       if (slot.end()) {
-        slots.remove(key, slot);
+        waitingByKey.remove(key, slot);
         return;
       }
     }

@@ -41,7 +41,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private final CacheEvents events;
   private final EntryPolicy<V> policy;
   private final @Nullable NearCache<K, V> near;
-  private final ReadCoalescer<K, V> reads;
+  private final ReadCoalescer<K, V> coalescer;
   final FlightTable<K, V> flights;
   volatile boolean enabled = true;
 
@@ -52,7 +52,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     this.events = cache.events();
     this.policy = cache.policy();
     this.near = cache.local().near();
-    this.reads = new ReadCoalescer<>(cache.config().name(), gateway, this::onRead, this::onMissing);
+    this.coalescer =
+        new ReadCoalescer<>(cache.config().name(), gateway, this::onRead, this::onMissing);
     this.flights = new FlightTable<>(cache, gate, this);
   }
 
@@ -92,18 +93,18 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
 
   void start(Call<K, V> call) {
     if (engine.isClosed()) {
-      call.fail(closed(call));
+      call.fail(closedException(call));
       return;
     }
     if (!tryNearCache(call) && !tryStartWithoutRead(call)) {
-      reads.readOnCallerThread(call);
+      coalescer.readOnCallerThread(call);
     }
   }
 
   /** Starts a call that needs no initial GET. Returns false if the call needs one. */
   private boolean tryStartWithoutRead(Call<K, V> call) {
     Loader<K, V> loader = call.loader;
-    if (!enabled || call.isDirect() || call.options.isBypassed()) {
+    if (!enabled || call.bypassesCache() || call.options.isBypassed()) {
       if (loader == null) {
         call.answer(missing());
       } else {
@@ -124,7 +125,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     List<Call<K, V>> reading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
       if (engine.isClosed()) {
-        call.fail(closed(call));
+        call.fail(closedException(call));
       } else if (!tryNearCache(call) && !tryStartWithoutRead(call)) {
         reading.add(call);
       }
@@ -144,11 +145,11 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     for (Call<K, V> call : calls) {
       call.dropStaleFallback();
       if (engine.isClosed()) {
-        call.fail(closed(call));
+        call.fail(closedException(call));
       } else if (call.nextAttempt.skipsRead() || call.options.isMissExpected()) {
         together.add(call);
       } else {
-        reads.read(call);
+        coalescer.read(call);
       }
     }
     if (!together.isEmpty()) {
@@ -156,7 +157,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  private static PaddockClosedException closed(Call<?, ?> call) {
+  private static PaddockClosedException closedException(Call<?, ?> call) {
     return new PaddockClosedException("closed: can't read " + call.storeKey);
   }
 
@@ -230,7 +231,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
 
   private void replaceBroken(Call<K, V> call, StoredEntry entry, String reason) {
     events.unreadable(call.storeKey, reason);
-    call.nextAttempt.replace(entry);
+    call.nextAttempt.markForReplacement(entry);
     handleMiss(call);
   }
 
@@ -308,12 +309,12 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
    * @param onValid runs if the entry turns out to be valid once those timestamps have been read
    */
   private boolean validate(Call<K, V> call, StoredEntry entry, Runnable onValid) {
-    String mismatch = policy.mismatch(entry);
+    String mismatch = policy.schemaMismatch(entry);
     if (mismatch != null) {
       replaceBroken(call, entry, mismatch);
       return false;
     }
-    cache.local().watch();
+    cache.local().subscribeToChanges();
     // Compared by identity: a newly read copy may enter the near cache, so it needs its own check.
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
@@ -344,7 +345,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       events.markerLost(call.storeKey);
     }
     events.outdated(call.storeKey);
-    call.nextAttempt.replace(entry);
+    call.nextAttempt.markForReplacement(entry);
     handleMiss(call);
   }
 

@@ -34,7 +34,7 @@ final class RecentGenerations {
 
   private static final class Shard {
     volatile @Nullable Reading latest;
-    volatile boolean perKey;
+    volatile boolean needsReadPerKey;
     private final ShortLock lock = new ShortLock();
     private final Set<Long> seen = new HashSet<>();
     private long current;
@@ -49,7 +49,7 @@ final class RecentGenerations {
         boolean cameBack = !seen.add(generation.id()) && generation.id() != current;
         current = generation.id();
         if (cameBack || !generation.coversShard()) {
-          perKey = true;
+          needsReadPerKey = true;
         }
         return generation;
       } finally {
@@ -62,7 +62,7 @@ final class RecentGenerations {
     Shard shard = shard(id);
     Reading latest = shard.latest;
     if (latest == null
-        || shard.perKey
+        || shard.needsReadPerKey
         || latest.reply.isCompletedExceptionally()
         || env.nanoTime() - latest.sentNanos > MAX_AGE_NANOS) {
       return refresh(id, read);
@@ -74,7 +74,7 @@ final class RecentGenerations {
   CompletableFuture<Generation> ofAllShards(Supplier<CompletableFuture<Generation>> read) {
     Shard all = shard(ALL_SHARDS);
     Reading latest = all.latest;
-    return latest == null || all.perKey || latest.reply.isDone()
+    return latest == null || all.needsReadPerKey || latest.reply.isDone()
         ? refresh(ALL_SHARDS, read)
         : share(all, latest, read);
   }
@@ -84,7 +84,7 @@ final class RecentGenerations {
     // The shared read may fail because of its own key, for example one that the ACL denies.
     return latest
         .reply
-        .handle((generation, error) -> error == null && !shard.perKey)
+        .handle((generation, error) -> error == null && !shard.needsReadPerKey)
         .thenCompose(usable -> usable ? latest.reply : read.get());
   }
 

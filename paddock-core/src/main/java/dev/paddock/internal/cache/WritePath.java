@@ -55,7 +55,7 @@ final class WritePath {
   private final AtomicLong ids = new AtomicLong();
 
   /** Throttles resends of puts that missed their deadline, so that they don't miss it again. */
-  private final LoadGate resends = new LoadGate(64, Integer.MAX_VALUE);
+  private final LoadGate resendGate = new LoadGate(64, Integer.MAX_VALUE);
 
   WritePath(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
     this.coordinator = coordinator;
@@ -244,7 +244,7 @@ final class WritePath {
         (@Nullable PutOutcome outcome, @Nullable StoreException error) -> {
           release.run();
           if (outcome == PutOutcome.TOO_LATE && retries > 0 && gateway.isOverdue(sentNanos)) {
-            resends.submit(
+            resendGate.submit(
                 engine, permit -> sendPut(key, entry, ttlMillis, retries - 1, permit, then));
           } else {
             then.accept(outcome, error);

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ChangeLog {
   /** The anonymous writer ID. Checks never treat its changes as the reader's own. */
-  long NOBODY = 0;
+  long ANONYMOUS_WRITER = 0;
 
   String KEY = "pdk:outbox:changes";
 
@@ -53,7 +53,7 @@ public interface ChangeLog {
    * Records a change.
    *
    * @param subject names a key or a cache, in the same way in all processes
-   * @param writer unique in this process, or {@link #NOBODY}
+   * @param writer unique in this process, or {@link #ANONYMOUS_WRITER}
    * @param target selects the shard that the change is for; null if nobody waits for the reply
    */
   CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Circuit {
   /** Returns the last timeout if the circuit breaker is open, or null if it is closed. */
-  @Nullable Throwable openedBy();
+  @Nullable Throwable lastTimeoutIfOpen();
 
   /** Reports that a caller ran its method after a failed read, instead of failing. */
   void onReadErrorIgnored();
@@ -25,15 +25,15 @@ public interface Circuit {
    */
   boolean callersIgnoreReadErrors();
 
-  void answered();
+  void recordReply();
 
   /** Reports a failure other than a timeout, which does not open the circuit breaker. */
-  void failed(Throwable failure);
+  void recordFailure(Throwable failure);
 
   /**
    * Reports a timeout of the application's client.
    *
    * @param probe asks for a small reply, and completes with false if it times out too; may block
    */
-  void timedOut(Throwable failure, Supplier<CompletableFuture<Boolean>> probe);
+  void recordTimeout(Throwable failure, Supplier<CompletableFuture<Boolean>> probe);
 }

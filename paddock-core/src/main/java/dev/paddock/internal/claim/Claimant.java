@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
  *     tenants, who must not share a failure
  * @param holdsConnection whether the caller holds a database connection that its load would use
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
- * @param alone whether it loads beside any other load of the key instead of waiting for it
+ * @param loadsWithoutWaiting whether it loads beside any other load of the key instead of waiting
+ *     for it
  * @param holdsLock whether it may hold a lock that a load is waiting for. It is asked on any
  *     thread, and only when a load is overdue
  * @param mayWrite whether its transaction may have changed the row; see {@link Grant#isInDoubt}
- * @param holdsPuts whether values that it has loaded are waiting for its transaction's commit
+ * @param hasDeferredPuts whether values that it has loaded are waiting for its transaction's commit
  * @param observer is notified of the call's waits, unless its loader is an observer itself
  */
 public record Claimant(
@@ -29,16 +30,28 @@ public record Claimant(
     @Nullable List<?> arguments,
     boolean holdsConnection,
     long waitedNanos,
-    boolean alone,
+    boolean loadsWithoutWaiting,
     BooleanSupplier holdsLock,
     boolean mayWrite,
-    boolean holdsPuts,
+    boolean hasDeferredPuts,
     @Nullable WaitObserver observer) {
   public static final Claimant UNKNOWN = new Claimant(null, false, 0, false);
 
   public Claimant(
-      @Nullable Object method, boolean holdsConnection, long waitedNanos, boolean alone) {
-    this(method, null, holdsConnection, waitedNanos, alone, () -> false, false, false, null);
+      @Nullable Object method,
+      boolean holdsConnection,
+      long waitedNanos,
+      boolean loadsWithoutWaiting) {
+    this(
+        method,
+        null,
+        holdsConnection,
+        waitedNanos,
+        loadsWithoutWaiting,
+        () -> false,
+        false,
+        false,
+        null);
   }
 
   /**
@@ -52,12 +65,28 @@ public record Claimant(
   /** Returns a copy that waits for no other load, and has its full wait time for a permit. */
   public Claimant withoutWaiting() {
     return new Claimant(
-        method, arguments, holdsConnection, 0, true, holdsLock, mayWrite, holdsPuts, observer);
+        method,
+        arguments,
+        holdsConnection,
+        0,
+        true,
+        holdsLock,
+        mayWrite,
+        hasDeferredPuts,
+        observer);
   }
 
   public Claimant withInvocation(@Nullable Object other, @Nullable List<?> with) {
     return new Claimant(
-        other, with, holdsConnection, waitedNanos, alone, holdsLock, mayWrite, holdsPuts, observer);
+        other,
+        with,
+        holdsConnection,
+        waitedNanos,
+        loadsWithoutWaiting,
+        holdsLock,
+        mayWrite,
+        hasDeferredPuts,
+        observer);
   }
 
   public Claimant inTransaction(boolean writes, boolean defersPuts) {
@@ -66,7 +95,7 @@ public record Claimant(
         arguments,
         holdsConnection,
         waitedNanos,
-        alone,
+        loadsWithoutWaiting,
         holdsLock,
         writes,
         defersPuts,
@@ -79,10 +108,10 @@ public record Claimant(
         arguments,
         holdsConnection,
         waitedNanos,
-        alone,
+        loadsWithoutWaiting,
         holdsLock,
         mayWrite,
-        holdsPuts,
+        hasDeferredPuts,
         waits);
   }
 }

@@ -41,8 +41,8 @@ public interface Deleter {
   boolean isDirect();
 
   /**
-   * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL signal keys}. A put
-   * writes a different key, so by itself it does not stop such a load from storing.
+   * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL_PREFIX signal keys}. A
+   * put writes a different key, so by itself it does not stop such a load from storing.
    */
   default boolean hasSignalledLoads() {
     return !isDirect();
@@ -74,8 +74,8 @@ public interface Deleter {
   }
 
   /**
-   * Deletes the leases of matching keys and their {@linkplain KeyRange#SIGNAL signal keys}, except
-   * for keys that {@code spared} accepts.
+   * Deletes the leases of matching keys and their {@linkplain KeyRange#SIGNAL_PREFIX signal keys},
+   * except for keys that {@code spared} accepts.
    */
   CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
 

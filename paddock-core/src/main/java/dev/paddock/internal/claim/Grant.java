@@ -88,7 +88,7 @@ public non-sealed interface Grant extends Claim.Answer {
   /**
    * Frees the lease while the load goes on, so that no other caller waits for it. Its fill counts
    * only if no later load has stored a value, and a later load replaces its value. Only for a
-   * {@link Claimant#alone} caller, whose load nobody has joined.
+   * {@link Claimant#loadsWithoutWaiting} caller, whose load nobody has joined.
    */
   void releaseEarly();
 

@@ -18,7 +18,7 @@ public record KeyRange(String text, boolean isPattern) {
    * The prefix of signal keys. If only the application can store a value, the engine takes the
    * lease on such a key instead, and writes a short-lived entry there to wake the waiters.
    */
-  public static final String SIGNAL = "pdk:adopted:signal:";
+  public static final String SIGNAL_PREFIX = "pdk:adopted:signal:";
 
   private static final String GLOB_CHARACTERS = "*?[\\";
 
@@ -35,15 +35,16 @@ public record KeyRange(String text, boolean isPattern) {
   }
 
   public boolean isSignal() {
-    return text.startsWith(SIGNAL);
+    return text.startsWith(SIGNAL_PREFIX);
   }
 
-  /** Converts between a value's own key and its {@linkplain #SIGNAL signal key}. */
+  /** Converts between a value's own key and its {@linkplain #SIGNAL_PREFIX signal key}. */
   public KeyRange toggleSignalPrefix() {
-    return new KeyRange(isSignal() ? text.substring(SIGNAL.length()) : SIGNAL + text, isPattern);
+    return new KeyRange(
+        isSignal() ? text.substring(SIGNAL_PREFIX.length()) : SIGNAL_PREFIX + text, isPattern);
   }
 
-  public KeyRange onRouteOf(KeyRange other) {
+  public KeyRange withSignalPrefixLike(KeyRange other) {
     return isSignal() == other.isSignal() ? this : toggleSignalPrefix();
   }
 

@@ -87,7 +87,7 @@ public final class Observation {
   }
 
   /** Stops sampling avoidable loads until the next successful read. */
-  public void pause() {
+  public void suspendSampling() {
     samplingSuspended = true;
   }
 
@@ -124,7 +124,7 @@ public final class Observation {
               .whenComplete(
                   (found, failure) -> {
                     if (failure == null) {
-                      onCheck(found != null, weight);
+                      recordCheckedLoad(found != null, weight);
                     } else {
                       // The application did not ask for this read, so it must not see the failure.
                       samplingSuspended = true;
@@ -134,11 +134,11 @@ public final class Observation {
   }
 
   /** Counts a load as avoidable if its own write found a value already stored. */
-  public void onCheck(boolean stored) {
-    onCheck(stored, 1);
+  public void recordCheckedLoad(boolean stored) {
+    recordCheckedLoad(stored, 1);
   }
 
-  private void onCheck(boolean stored, int weight) {
+  private void recordCheckedLoad(boolean stored, int weight) {
     checked.add(weight);
     avoidable.add(stored ? weight : 0);
   }

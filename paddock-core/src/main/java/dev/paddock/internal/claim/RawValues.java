@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class RawValues implements Codec<Object>, KeyFormat<Object> {
   public static final RawValues INSTANCE = new RawValues(ConfirmLoads.AUTO);
 
-  private static final int MARKER = 0x50444b41;
-  private static final int PREFIX = Integer.BYTES + Long.BYTES;
+  private static final int MAGIC_NUMBER = 0x50444b41;
+  private static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
 
   /** The longest TTL. In milliseconds, it fits the 16 digits of a script argument. */
   private static final Duration MAX_TTL = Duration.ofSeconds(1_000_000_000_000L);
@@ -85,19 +85,19 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
 
   public static byte[] wrap(byte[] bytes, int from, long ttlMillis) {
     int length = bytes.length - from;
-    return ByteBuffer.allocate(PREFIX + length)
-        .putInt(MARKER)
+    return ByteBuffer.allocate(HEADER_BYTES + length)
+        .putInt(MAGIC_NUMBER)
         .putLong(ttlMillis)
         .put(bytes, from, length)
         .array();
   }
 
   public static byte[] bytes(byte[] payload) {
-    if (payload.length < PREFIX || ByteBuffer.wrap(payload).getInt() != MARKER) {
+    if (payload.length < HEADER_BYTES || ByteBuffer.wrap(payload).getInt() != MAGIC_NUMBER) {
       throw new IllegalArgumentException(
           "the codec of an adopted cache must encode with AdoptedForm.payload");
     }
-    return Arrays.copyOfRange(payload, PREFIX, payload.length);
+    return Arrays.copyOfRange(payload, HEADER_BYTES, payload.length);
   }
 
   public static long ttlMillis(byte[] payload) {

@@ -20,14 +20,18 @@ public interface Writes {
   /**
    * A put or, if the value is null, an eviction or clear.
    *
-   * @param own the loads that are making this change themselves, and so keep their leases
+   * @param ownGrants the loads that are making this change themselves, and so keep their leases
    * @param revokes false for a put whose value stops the loads in progress; see {@link #putRevokes}
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Change(
-      KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> own, boolean revokes) {
-    public Change(KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> own) {
-      this(range, value, deleter, own, true);
+      KeyRange range,
+      byte @Nullable [] value,
+      Deleter deleter,
+      List<Grant> ownGrants,
+      boolean revokes) {
+    public Change(KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> ownGrants) {
+      this(range, value, deleter, ownGrants, true);
     }
   }
 
@@ -98,7 +102,7 @@ public interface Writes {
    * Returns whether a background or failed write could still change a key. If so, a put must go
    * through this interface even while protection is off, or that write could undo it.
    */
-  boolean mayChange(KeyRange key);
+  boolean hasUnfinishedWrite(KeyRange key);
 
   /**
    * Returns whether a put has to revoke leases. It need not if its value outlives the loads in
@@ -109,7 +113,7 @@ public interface Writes {
   boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
 
   /** Keeps later callers of this process from sharing a key's loads in progress. Sends nothing. */
-  void detach(KeyRange key);
+  void stopSharingLoads(KeyRange key);
 
   Write begin(Change change);
 
@@ -141,7 +145,7 @@ public interface Writes {
   Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
 
   default Pending revokeLeases(Change change) {
-    return revokeLeases(List.of(change.range()), change.deleter(), change.own());
+    return revokeLeases(List.of(change.range()), change.deleter(), change.ownGrants());
   }
 
   /**

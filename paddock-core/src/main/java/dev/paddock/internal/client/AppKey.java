@@ -48,7 +48,7 @@ public interface AppKey<V> {
     /**
      * Ends a load by storing an empty entry, which tells its waiters to read the value themselves.
      */
-    default CompletableFuture<Grant.Fill> announce(Grant grant) {
+    default CompletableFuture<Grant.Fill> notifyWaiters(Grant grant) {
       return grant.fill(new byte[0], Duration.ofMillis(1));
     }
   }
@@ -59,7 +59,7 @@ public interface AppKey<V> {
   Object id();
 
   /** Returns which callers can share the load. The result may change between two attempts. */
-  SharingScope reach();
+  SharingScope sharingScope();
 
   byte[] engineKey();
 
@@ -136,7 +136,7 @@ public interface AppKey<V> {
    * Returns whether an asynchronous method may start on this thread instead of the executor, if its
    * claim is answered immediately.
    */
-  default boolean mayLoadHere() {
+  default boolean mayLoadOnThisThread() {
     return false;
   }
 }

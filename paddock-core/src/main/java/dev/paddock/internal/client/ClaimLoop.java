@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Handles one caller's miss or early refresh. It sends {@link Claim}s until the caller gets another
  * caller's value or failure, or a load of its own. The engine decides how long each claim waits.
  *
- * <p>{@link #claim} and {@link #next} hold all decisions and never block. {@link #get} and {@link
- * #retrieve} only run them.
+ * <p>{@link #claim} and {@link #handleAnswer} hold all decisions and never block. {@link #get} and
+ * {@link #retrieve} only run them.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ClaimLoop<V> {
@@ -76,7 +76,7 @@ public final class ClaimLoop<V> {
   /** Whether the caller has stopped waiting for other callers' loads. */
   private boolean stoppedWaiting;
 
-  private boolean evicted;
+  private boolean evictedByTransaction;
 
   /** Whether the caller loads without a lease, and so asks only for a load limit's permit. */
   private boolean permitOnly;
@@ -107,14 +107,15 @@ public final class ClaimLoop<V> {
 
   /** Asks to load the key, or only for a load permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
-    SharingScope reach = key.reach();
+    SharingScope reach = key.sharingScope();
     permitOnly |= hit == null && (reach == SharingScope.CALLER || claims++ == MAX_CLAIMS);
     if (permitOnly && config.loadLimit() == null) {
       return null;
     }
-    Claimant claimant = describe();
+    Claimant claimant = prepareClaimant();
     lastClaimant = claimant;
-    Supplier<Claim> claim = () -> OpenLoad.within(scope, () -> claim(reach, blocking, claimant));
+    Supplier<Claim> claim =
+        () -> OpenLoad.callInScope(scope, () -> claim(reach, blocking, claimant));
     Supplier<Claim> bounded =
         hit != null || config.loadLimit() == null
             ? claim
@@ -122,7 +123,7 @@ public final class ClaimLoop<V> {
     return permitOnly ? bounded.get() : key.claim(bounded, blocking, hit != null);
   }
 
-  private Claimant describe() {
+  private Claimant prepareClaimant() {
     Claimant claimant = caller.get();
     if (key.signals() != null) {
       // Drop the arguments so that failures are not shared: callers with equal keys and arguments
@@ -130,9 +131,10 @@ public final class ClaimLoop<V> {
       claimant = claimant.withInvocation(claimant.method(), null);
     }
     if (claims == 1) {
-      evicted = key.revokeLeasesIfEvicted();
+      evictedByTransaction = key.revokeLeasesIfEvicted();
     }
-    stoppedWaiting |= evicted || claimant.alone() || wastedWaits >= MAX_WASTED_WAITS;
+    stoppedWaiting |=
+        evictedByTransaction || claimant.loadsWithoutWaiting() || wastedWaits >= MAX_WASTED_WAITS;
     return stoppedWaiting || permitOnly ? claimant.withoutWaiting() : claimant;
   }
 
@@ -154,7 +156,7 @@ public final class ClaimLoop<V> {
   }
 
   /** Acts on a completed claim. Returns null to claim again, and throws if the call must fail. */
-  private @Nullable Step<V> next(@Nullable Claim claim, boolean blocking) {
+  private @Nullable Step<V> handleAnswer(@Nullable Claim claim, boolean blocking) {
     if (claim == null) {
       return load(null, blocking);
     }
@@ -195,7 +197,7 @@ public final class ClaimLoop<V> {
     if (answer instanceof Claim.Value value) {
       AppKey.Found<V> found = needsOwnLoad() ? null : decode(value.bytes());
       if (found != null) {
-        coordinator.onShared(claim);
+        coordinator.onLoadAvoided(claim);
         return new Step<>(null, found.value());
       }
       unusableBytes = value.bytes();
@@ -220,7 +222,7 @@ public final class ClaimLoop<V> {
 
   /** Returns whether another caller's value could lack this caller's uncommitted change. */
   private boolean needsOwnLoad() {
-    return evicted || coordinator.needsOwnLoad(key.engineKey(), caller.get());
+    return evictedByTransaction || coordinator.needsOwnLoad(key.engineKey(), caller.get());
   }
 
   /**
@@ -259,16 +261,20 @@ public final class ClaimLoop<V> {
     if (found == null) {
       return step;
     }
-    coordinator.onShared(claim);
-    load.announce();
+    coordinator.onLoadAvoided(claim);
+    load.notifyWaiters();
     return new Step<>(null, found.value());
   }
 
   private Step<V> load(@Nullable Grant grant, boolean blocking) {
     Kind kind =
-        permitOnly ? Kind.PERMIT : hit != null ? Kind.REFRESH : evicted ? Kind.EVICTED : Kind.MISS;
+        permitOnly
+            ? Kind.PERMIT
+            : hit != null ? Kind.REFRESH : evictedByTransaction ? Kind.EVICTED : Kind.MISS;
     UncommittedLoad uncommitted =
-        grant == null || permitOnly ? null : UncommittedLoad.begin(key, grant, evicted, blocking);
+        grant == null || permitOnly
+            ? null
+            : UncommittedLoad.begin(key, grant, evictedByTransaction, blocking);
     return new Step<>(new OpenLoad(key, parent, grant, kind, scope, uncommitted), null);
   }
 
@@ -280,7 +286,7 @@ public final class ClaimLoop<V> {
   }
 
   private @Nullable V result(OpenLoad load, @Nullable V value) {
-    AppKey.Hit<V> old = load.filled() == null ? fallback(load) : null;
+    AppKey.Hit<V> old = load.fillResult() == null ? fallback(load) : null;
     return old == null ? value : old.value();
   }
 
@@ -300,7 +306,7 @@ public final class ClaimLoop<V> {
       if (claim != null) {
         Claim.await(claim.answer());
       }
-      step = next(claim, true);
+      step = handleAnswer(claim, true);
     }
     OpenLoad load = step.load;
     if (load == null) {
@@ -334,14 +340,14 @@ public final class ClaimLoop<V> {
     Claim claim = claim(false);
     CompletableFuture<?> answer = claim == null ? completedFuture(true) : claim.answer();
     left.thenRun(() -> answer.cancel(false));
-    boolean here = claim == null || (answer.isDone() && key.mayLoadHere());
+    boolean here = claim == null || (answer.isDone() && key.mayLoadOnThisThread());
     return answer
         .handleAsync(
             (found, failure) -> {
               if (left.isDone() && !(found instanceof Grant)) {
                 throw new CancellationException();
               }
-              Step<V> step = next(claim, false);
+              Step<V> step = handleAnswer(claim, false);
               if (step == null) {
                 return retrieve(loader, left);
               }

@@ -178,7 +178,7 @@ public final class OpenLoad {
   }
 
   /** Records that this thread wrote a key that it is loading, which may have revoked its lease. */
-  public static void onChange(Object id) {
+  public static void markKeyChanged(Object id) {
     OpenLoad load = find(id, CURRENT.get());
     if (load != null) {
       load.changedItsKey = true;
@@ -194,7 +194,7 @@ public final class OpenLoad {
    * Runs a task through a same-thread executor such as {@link Grant#scope}, and returns its result.
    */
   @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
-  public static <T extends @Nullable Object, E extends Throwable> T within(
+  public static <T extends @Nullable Object, E extends Throwable> T callInScope(
       Executor scope, Method<T, E> task) throws E {
     @Nullable Object[] outcome = new Object[2];
     scope.execute(
@@ -219,7 +219,7 @@ public final class OpenLoad {
     LoadDepth.add(loads);
     CURRENT.set(this);
     try {
-      return within(scope, method);
+      return callInScope(scope, method);
     } finally {
       CURRENT.set(before);
       LoadDepth.add(-loads);
@@ -255,7 +255,7 @@ public final class OpenLoad {
   }
 
   /** Returns the outcome of storing the value, or null if that has not been attempted. */
-  public @Nullable CompletableFuture<Fill> filled() {
+  public @Nullable CompletableFuture<Fill> fillResult() {
     return filled;
   }
 
@@ -314,17 +314,18 @@ public final class OpenLoad {
 
   /** Works like {@link #writeAndNotify}, for a write that the application has already made. */
   public void notifyAfterWrite(boolean written) {
-    Fill outcome = announce().join();
+    Fill outcome = notifyWaiters().join();
     if (written && outcome == Fill.REFUSED) {
       key.removal().run();
     } else if (uncommitted != null) {
-      uncommitted.afterSignal(written);
+      uncommitted.afterApplicationWrite(written);
     }
   }
 
-  CompletableFuture<Fill> announce() {
+  CompletableFuture<Fill> notifyWaiters() {
     return recordFill(
-        key.send(() -> requireNonNull(key.signals()).announce(grant()), CompletableFuture::isDone));
+        key.send(
+            () -> requireNonNull(key.signals()).notifyWaiters(grant()), CompletableFuture::isDone));
   }
 
   /** Discards a value that may be outdated, so it is neither stored nor shared with waiters. */

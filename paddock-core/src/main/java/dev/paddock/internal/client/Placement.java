@@ -18,7 +18,7 @@ public enum Placement {
    * Each caller reads and writes the value through the application's code on its own thread, so no
    * value can reach another tenant.
    */
-  SIGNALLED(KeyRange.SIGNAL);
+  SIGNALLED(KeyRange.SIGNAL_PREFIX);
 
   public final String prefix;
 

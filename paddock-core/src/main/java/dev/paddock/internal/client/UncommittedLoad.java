@@ -57,7 +57,7 @@ public final class UncommittedLoad {
   /**
    * Completes with true if storing the value led to an eviction that the caller must still await.
    */
-  private volatile CompletableFuture<Boolean> pending = completedFuture(false);
+  private volatile CompletableFuture<Boolean> pendingEviction = completedFuture(false);
 
   private UncommittedLoad(AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
     this.key = key;
@@ -140,7 +140,7 @@ public final class UncommittedLoad {
               onFillEnded(evicts, fill == Fill.FAILED);
               return fill;
             });
-    pending = acted.thenCompose(fill -> overtaken);
+    pendingEviction = acted.thenCompose(fill -> overtaken);
     return acted;
   }
 
@@ -150,14 +150,14 @@ public final class UncommittedLoad {
    * well, so that other instances do not find the old row after the commit.
    */
   void await() {
-    if (blocking && (evicted || grant.isInDoubt()) && pending.join()) {
-      pending = completedFuture(false);
+    if (blocking && (evicted || grant.isInDoubt()) && pendingEviction.join()) {
+      pendingEviction = completedFuture(false);
       Coordinator.of(key.engine()).writes().awaitPending(key.engineKey());
     }
   }
 
   /** Works like {@link #afterFill}, for a value that the application writes itself. */
-  void afterSignal(boolean written) {
+  void afterApplicationWrite(boolean written) {
     onFillEnded(evicted && !written, false);
   }
 

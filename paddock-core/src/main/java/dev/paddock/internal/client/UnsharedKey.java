@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** A key whose load the engine neither shares nor stores. Only the load limit applies. */
 public record UnsharedKey<V>(Cache<?, ?> engine, Object id) implements AppKey<V> {
   @Override
-  public SharingScope reach() {
+  public SharingScope sharingScope() {
     return SharingScope.CALLER;
   }
 

@@ -65,10 +65,10 @@ public final class Barriers {
   }
 
   /** The label of the cache-wide invalidation timestamp, which a clear advances. */
-  public static final String ALL = "a";
+  public static final String CACHE_LABEL = "a";
 
   static final int MAX_CACHED_TAGS = 100_000;
-  private static final String TAG = "t";
+  private static final String TAG_LABEL_PREFIX = "t";
 
   /**
    * The delay before loads count as newer than an invalidation: just over two ticks of the store's
@@ -77,7 +77,7 @@ public final class Barriers {
   public static final long SETTLING_NANOS = 2_100_000L;
 
   /** An age that exceeds any {@code tagLag}. */
-  private static final long NEVER_NANOS = Long.MAX_VALUE / 2;
+  private static final long LONG_AGO_NANOS = Long.MAX_VALUE / 2;
 
   private static final long MIN_RETENTION_MILLIS = 24L * 3600 * 1000;
 
@@ -85,7 +85,7 @@ public final class Barriers {
    * How long the timestamp of a clear is kept. It equals the longest possible TTL, because values
    * without {@link MarkerVersions} would become valid again if it expired.
    */
-  private static final long CLEAR_MILLIS = 3650 * MIN_RETENTION_MILLIS;
+  private static final long CLEAR_MARKER_TTL_MILLIS = 3650 * MIN_RETENTION_MILLIS;
 
   /**
    * The locally known invalidation timestamp of a tag or the cache.
@@ -98,7 +98,7 @@ public final class Barriers {
 
   private static final class CachedBarrier {
     final AtomicReference<@Nullable State> state = new AtomicReference<>();
-    volatile long lastRaise;
+    volatile long lastInvalidationNumber;
 
     /**
      * Whether the stored marker had a timestamp when last seen. {@code state} cannot tell, because
@@ -114,7 +114,7 @@ public final class Barriers {
 
   final MarkerCommands commands;
   final MarkerVersions versions;
-  private final AtomicLong raises = new AtomicLong();
+  private final AtomicLong startedInvalidations = new AtomicLong();
   private final Environment env;
   private final Gateway gateway;
   private final Events<CacheEvent> events;
@@ -126,11 +126,11 @@ public final class Barriers {
   private final Cache<String, CachedBarrier> byLabel =
       Caffeine.newBuilder().maximumSize(MAX_CACHED_TAGS).executor(Runnable::run).build();
   private final CachedBarrier cacheBarrier = new CachedBarrier();
-  private volatile long missedNanos;
+  private volatile long notificationsMissedNanos;
 
   private final ShortLock lock = new ShortLock();
   private boolean readInFlight; // guarded by lock
-  private ReadBatch next = new ReadBatch(); // guarded by lock
+  private ReadBatch nextBatch = new ReadBatch(); // guarded by lock
 
   /**
    * Creates an empty cache of invalidation timestamps.
@@ -149,7 +149,7 @@ public final class Barriers {
     this.events = engine.events();
     this.cacheName = cacheName;
     this.space = space;
-    this.missedNanos = env.nanoTime() - NEVER_NANOS;
+    this.notificationsMissedNanos = env.nanoTime() - LONG_AGO_NANOS;
     this.lagNanos = lagNanos;
     this.skewMillis = skewMillis;
     this.retentionMillis = Math.max(MIN_RETENTION_MILLIS, 2 * lifeMillis);
@@ -158,13 +158,13 @@ public final class Barriers {
   }
 
   public static String labelOf(String tag) {
-    return TAG + tag;
+    return TAG_LABEL_PREFIX + tag;
   }
 
   /** Returns the labels of a value's invalidation timestamps: the cache's, then each tag's. */
   static List<String> labelsOf(List<String> tags) {
     List<String> labels = new ArrayList<>(tags.size() + 1);
-    labels.add(ALL);
+    labels.add(CACHE_LABEL);
     for (String tag : tags) {
       labels.add(labelOf(tag));
     }
@@ -179,12 +179,14 @@ public final class Barriers {
   }
 
   public StoreKey keyOf(String label) {
-    return BarrierRequest.keyOf(space, label.equals(ALL) ? null : label.substring(1));
+    return BarrierRequest.keyOf(space, label.equals(CACHE_LABEL) ? null : label.substring(1));
   }
 
   public BarrierRequest request(String label) {
     // The marker must outlive every value that it invalidates, including those still being loaded.
-    return request(label, Math.max(2 * retentionMillis, label.equals(ALL) ? CLEAR_MILLIS : 0));
+    return request(
+        label,
+        Math.max(2 * retentionMillis, label.equals(CACHE_LABEL) ? CLEAR_MARKER_TTL_MILLIS : 0));
   }
 
   BarrierRequest request(String label, long ttlMillis) {
@@ -192,25 +194,25 @@ public final class Barriers {
   }
 
   /** Invalidates a tag or the cache, and reports the new timestamp. */
-  public void raise(String label, StoreCallback<Long> then) {
+  public void invalidate(String label, StoreCallback<Long> then) {
     BarrierRequest request = request(label);
-    barrierFor(label).lastRaise = raises.incrementAndGet();
-    if (label.equals(ALL) || !commands.isSupported()) {
-      sendRaise(request, then);
+    barrierFor(label).lastInvalidationNumber = startedInvalidations.incrementAndGet();
+    if (label.equals(CACHE_LABEL) || !commands.isSupported()) {
+      sendInvalidation(request, then);
       return;
     }
-    commands.append(
+    commands.appendToTagLog(
         request,
         (logged, error) -> {
           if (logged == null) {
             then.accept(null, error);
           } else {
-            sendRaise(request, then);
+            sendInvalidation(request, then);
           }
         });
   }
 
-  private void sendRaise(BarrierRequest request, StoreCallback<Long> then) {
+  private void sendInvalidation(BarrierRequest request, StoreCallback<Long> then) {
     long sentNanos = env.nanoTime();
     gateway.call(
         cacheName,
@@ -228,11 +230,11 @@ public final class Barriers {
 
   /** Returns the number of invalidations that this process has started. */
   long invalidationCount() {
-    return raises.get();
+    return startedInvalidations.get();
   }
 
-  boolean raisedSince(String label, long count) {
-    return barrierFor(label).lastRaise > count;
+  boolean wasInvalidatedSince(String label, long count) {
+    return barrierFor(label).lastInvalidationNumber > count;
   }
 
   boolean hasTimestamp(String label) {
@@ -247,11 +249,13 @@ public final class Barriers {
   /** Caches a timestamp and version from the primary, without postponing the next periodic read. */
   void observe(String label, Marker marker, long sentNanos) {
     versions.observe(label, marker.version(), marker.logLength(), sentNanos);
-    update(label, marker.barrierMillis(), sentNanos - NEVER_NANOS);
+    update(label, marker.barrierMillis(), sentNanos - LONG_AGO_NANOS);
   }
 
   private CachedBarrier barrierFor(String label) {
-    return label.equals(ALL) ? cacheBarrier : byLabel.get(label, unused -> new CachedBarrier());
+    return label.equals(CACHE_LABEL)
+        ? cacheBarrier
+        : byLabel.get(label, unused -> new CachedBarrier());
   }
 
   /**
@@ -277,7 +281,9 @@ public final class Barriers {
         return Verdict.OUTDATED;
       }
       // With equal times the order is unknown, so read again.
-      if (state == null || state.asOfNanos - notBefore <= 0 || state.asOfNanos - missedNanos < 0) {
+      if (state == null
+          || state.asOfNanos - notBefore <= 0
+          || state.asOfNanos - notificationsMissedNanos < 0) {
         unknown = true;
       } else {
         aging |= lagNanos > 0 && now - state.asOfNanos > lagNanos / 2;
@@ -347,13 +353,13 @@ public final class Barriers {
     ReadBatch now = null;
     lock.lock();
     try {
-      next.labels.add(ALL);
-      tags.forEach(tag -> next.labels.add(labelOf(tag)));
-      next.waiting.add(then);
+      nextBatch.labels.add(CACHE_LABEL);
+      tags.forEach(tag -> nextBatch.labels.add(labelOf(tag)));
+      nextBatch.waiting.add(then);
       if (!readInFlight) {
         readInFlight = true;
-        now = next;
-        next = new ReadBatch();
+        now = nextBatch;
+        nextBatch = new ReadBatch();
       }
     } finally {
       lock.unlock();
@@ -414,7 +420,7 @@ public final class Barriers {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.Unreadable(cacheName, key.toString(), reason));
     }
-    sendRaise(
+    sendInvalidation(
         request(label),
         (@Nullable Long millis, @Nullable StoreException error) -> {
           if (millis == null) {
@@ -433,11 +439,11 @@ public final class Barriers {
     ReadBatch following = null;
     lock.lock();
     try {
-      if (next.waiting.isEmpty()) {
+      if (nextBatch.waiting.isEmpty()) {
         readInFlight = false;
       } else {
-        following = next;
-        next = new ReadBatch();
+        following = nextBatch;
+        nextBatch = new ReadBatch();
       }
     } finally {
       lock.unlock();
@@ -468,8 +474,8 @@ public final class Barriers {
   }
 
   /** Applies an invalidation notification. Tags that this process has not cached are ignored. */
-  public void raised(String label, long millis) {
-    CachedBarrier by = label.equals(ALL) ? cacheBarrier : byLabel.getIfPresent(label);
+  public void onInvalidationNotified(String label, long millis) {
+    CachedBarrier by = label.equals(CACHE_LABEL) ? cacheBarrier : byLabel.getIfPresent(label);
     if (by == null) {
       return;
     }
@@ -482,7 +488,7 @@ public final class Barriers {
     by.state.updateAndGet(
         before ->
             before == null
-                ? new State(millis, now - NEVER_NANOS, now + SETTLING_NANOS)
+                ? new State(millis, now - LONG_AGO_NANOS, now + SETTLING_NANOS)
                 : millis <= before.millis
                     ? before
                     : new State(millis, before.asOfNanos, now + SETTLING_NANOS));
@@ -490,6 +496,6 @@ public final class Barriers {
 
   /** Forces a reread of all invalidation timestamps, since notifications may have been missed. */
   void onNotificationsMissed() {
-    missedNanos = env.nanoTime();
+    notificationsMissedNanos = env.nanoTime();
   }
 }

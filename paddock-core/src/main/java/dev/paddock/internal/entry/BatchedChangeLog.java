@@ -32,7 +32,7 @@ final class BatchedChangeLog {
     }
   }
 
-  private static final int BATCH = 256;
+  private static final int BATCH_SIZE = 256;
   private static final int MAX_QUEUED = 200_000;
   private static final int MAX_OWN_CHANGES = 4_096;
 
@@ -59,7 +59,7 @@ final class BatchedChangeLog {
   private final ShortLock lock = new ShortLock();
   private final ArrayDeque<Call> queue = new ArrayDeque<>();
   private boolean sending;
-  private volatile @Nullable Sample clock;
+  private volatile @Nullable Sample bestClockSample;
 
   /**
    * Maps the server time of this process's recent changes to the local time of their replies, so
@@ -99,18 +99,19 @@ final class BatchedChangeLog {
   /**
    * Makes the next successful command mark all keys as changed, since some changes went unrecorded.
    */
-  void noteGap() {
+  void markChangesLost() {
     gaps.incrementAndGet();
   }
 
-  long replies() {
+  long replyCount() {
     return replies.get();
   }
 
   private Call call(boolean records, byte[] subject, long writer) {
     long hash = Long.parseUnsignedLong(RawValues.digest(subject), 0, 16, 16);
     return new Call(
-        new ChangeLogRequest(records, hash, writer == ChangeLog.NOBODY ? 0 : process + writer),
+        new ChangeLogRequest(
+            records, hash, writer == ChangeLog.ANONYMOUS_WRITER ? 0 : process + writer),
         new CompletableFuture<>());
   }
 
@@ -145,7 +146,7 @@ final class BatchedChangeLog {
         taken.add(queue.remove());
       }
       // More than BATCH is taken only after a failure. Stay "sending" then, as sendNext follows.
-      sending = !taken.isEmpty() || most > BATCH;
+      sending = !taken.isEmpty() || most > BATCH_SIZE;
     } finally {
       lock.unlock();
     }
@@ -153,7 +154,7 @@ final class BatchedChangeLog {
   }
 
   private void sendNext() {
-    List<Call> batch = take(BATCH);
+    List<Call> batch = take(BATCH_SIZE);
     if (batch.isEmpty()) {
       return;
     }
@@ -207,7 +208,7 @@ final class BatchedChangeLog {
    * the server's clock has jumped.
    */
   private Sample bestSample(Sample sample, long sentNanos) {
-    Sample known = clock;
+    Sample known = bestClockSample;
     if (known != null) {
       long nanos = known.latestNanosAt(sample.micros);
       // A reading of the server's clock is up to a microsecond behind.
@@ -219,7 +220,7 @@ final class BatchedChangeLog {
         return known;
       }
     }
-    clock = sample;
+    bestClockSample = sample;
     return sample;
   }
 }

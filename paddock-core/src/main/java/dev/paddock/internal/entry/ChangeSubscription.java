@@ -82,18 +82,18 @@ final class ChangeSubscription implements ChangeListener {
   @Override
   public void changed(StoreKey key) {
     if (near != null) {
-      near.changed(key);
+      near.invalidate(key);
     }
   }
 
   @Override
   public void raised(String label, long barrierMillis) {
     if (barriers != null) {
-      barriers.raised(label, barrierMillis);
+      barriers.onInvalidationNotified(label, barrierMillis);
     }
     // Update the near cache second, so that its new entries are checked against the new timestamp.
     if (near != null) {
-      near.raised(label);
+      near.invalidateTagOrAll(label);
     }
   }
 
@@ -113,7 +113,7 @@ final class ChangeSubscription implements ChangeListener {
       barriers.versions.forget(label);
     }
     if (near != null) {
-      near.raised(label);
+      near.invalidateTagOrAll(label);
     }
   }
 }

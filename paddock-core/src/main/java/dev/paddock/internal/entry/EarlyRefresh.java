@@ -25,7 +25,7 @@ public final class EarlyRefresh {
   private static final double MAX_DELTA_FRACTION = 0.1;
 
   private static final int SAMPLE_SIZE = 16;
-  private static final double MAX_FRACTION_LEFT = 0.5;
+  private static final double MAX_TTL_FRACTION_LEFT = 0.5;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
@@ -36,7 +36,7 @@ public final class EarlyRefresh {
 
   private final ShortLock lock = new ShortLock();
   private int refreshes;
-  private double fractionsLeft;
+  private double ttlFractionLeftSum;
   private boolean warned;
   private long warnedNanos;
 
@@ -96,16 +96,16 @@ public final class EarlyRefresh {
     double mean;
     lock.lock();
     try {
-      fractionsLeft += Math.max(0, entry.softExpiryMillis() - nowMillis) / (double) span;
+      ttlFractionLeftSum += Math.max(0, entry.softExpiryMillis() - nowMillis) / (double) span;
       refreshes++;
       if (refreshes < SAMPLE_SIZE) {
         return;
       }
-      mean = fractionsLeft / refreshes;
+      mean = ttlFractionLeftSum / refreshes;
       refreshes = 0;
-      fractionsLeft = 0;
+      ttlFractionLeftSum = 0;
       long now = env.nanoTime();
-      if (mean <= MAX_FRACTION_LEFT || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
+      if (mean <= MAX_TTL_FRACTION_LEFT || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }
       warned = true;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns values into payloads and back: codec, compression, and the limits on size. */
 public final class EntryCoder<V> {
-  private static final byte[] NOTHING = new byte[0];
+  private static final byte[] EMPTY_BYTES = new byte[0];
 
   private final CacheConfiguration<?, V> config;
   private final int schemaVersion;
@@ -63,7 +63,7 @@ public final class EntryCoder<V> {
     }
 
     static Payload absent() {
-      return new Payload(NOTHING, 0, true, false);
+      return new Payload(EMPTY_BYTES, 0, true, false);
     }
   }
 

@@ -128,11 +128,11 @@ public final class EntryFactory {
   }
 
   /** Reads or creates the markers of the cache and of the tags that a load is likely to have. */
-  public void snapshot(Set<String> tags, StoreCallback<MarkerSnapshot> then) {
-    snapshot(List.copyOf(tags), 0, false, then);
+  public void snapshotMarkers(Set<String> tags, StoreCallback<MarkerSnapshot> then) {
+    snapshotMarkers(List.copyOf(tags), 0, false, then);
   }
 
-  private void snapshot(
+  private void snapshotMarkers(
       List<String> tags, long ttlMillis, boolean put, StoreCallback<MarkerSnapshot> then) {
     Barriers markers = Objects.requireNonNull(barriers);
     long usualMillis =
@@ -176,12 +176,13 @@ public final class EntryFactory {
       return then -> then.accept(entry, null);
     }
     return then ->
-        snapshot(
+        snapshotMarkers(
             tags,
             ttl.hardMillis(),
             true,
             (markers, error) ->
                 then.accept(
-                    markers == null ? null : markers.sealPut(entry, callNanos, raises), error));
+                    markers == null ? null : markers.addVersionsToPut(entry, callNanos, raises),
+                    error));
   }
 }

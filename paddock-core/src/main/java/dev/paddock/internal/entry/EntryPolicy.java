@@ -25,7 +25,7 @@ public final class EntryPolicy<V> {
   private final @Nullable Barriers barriers;
   private final PendingInvalidations pending;
   private final long staleMillis;
-  private final long keptMillis;
+  private final long staleRetentionMillis;
 
   public EntryPolicy(
       FillStore store,
@@ -39,7 +39,7 @@ public final class EntryPolicy<V> {
     this.barriers = barriers;
     this.staleMillis =
         config.softLoadTimeout() == null ? Limits.millisRoundedUp(config.serveStaleFor()) : 0;
-    this.keptMillis = Limits.millisRoundedUp(staleRetention(config));
+    this.staleRetentionMillis = Limits.millisRoundedUp(staleRetention(config));
   }
 
   public PendingInvalidations pending() {
@@ -54,7 +54,7 @@ public final class EntryPolicy<V> {
   }
 
   /** Describes a schema mismatch; null if there is none. */
-  public @Nullable String mismatch(StoredEntry entry) {
+  public @Nullable String schemaMismatch(StoredEntry entry) {
     return entry.schemaVersion() == coder.schemaVersion()
         ? null
         : "it has schema version "
@@ -73,7 +73,7 @@ public final class EntryPolicy<V> {
   public Barriers.Verdict verdict(
       StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
     if (barriers == null) {
-      return pending.dropped().outdates(key, entry, sinceNanos)
+      return pending.droppedKeys().mayBeOutdated(key, entry, sinceNanos)
           ? Barriers.Verdict.OUTDATED
           : Barriers.Verdict.GOOD;
     }
@@ -121,8 +121,8 @@ public final class EntryPolicy<V> {
   }
 
   /** Returns whether an entry has the right schema version and is known not to be invalidated. */
-  public boolean isGood(StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
-    return mismatch(entry) == null
+  public boolean isValid(StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
+    return schemaMismatch(entry) == null
         && verdict(key, entry, sinceNanos, checked) == Barriers.Verdict.GOOD;
   }
 
@@ -137,7 +137,7 @@ public final class EntryPolicy<V> {
 
   /** Returns whether an entry is recent enough to be served when its load fails or times out. */
   public boolean inFailSafeWindow(StoreKey key, StoredEntry entry, CallOptions<?, V> options) {
-    return inWindow(key, entry, options, keptMillis);
+    return inWindow(key, entry, options, staleRetentionMillis);
   }
 
   private boolean inWindow(
@@ -151,7 +151,7 @@ public final class EntryPolicy<V> {
   /** Decodes the stale value for a loader's context, or returns null if it is unusable. */
   public @Nullable V decodeStale(StoreKey key, long sinceNanos, StoredEntry entry) {
     if (entry.negative()
-        || !isGood(key, entry, sinceNanos, true)
+        || !isValid(key, entry, sinceNanos, true)
         || (barriers != null && barriers.versions.check(entry) != Barriers.Verdict.GOOD)) {
       return null;
     }

@@ -21,10 +21,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * detected.
  */
 public final class KeySpace {
-  private static final int MAX_REMEMBERED = 1024;
+  private static final int MAX_USED_PREFIXES = 1024;
 
   /** An upper bound for the length of a key prefix plus cache name, in bytes. */
-  private static final int MAX_PREFIX = 1024;
+  private static final int MAX_PREFIX_BYTES = 1024;
 
   private final String cache;
   private final byte[] prefix;
@@ -49,7 +49,7 @@ public final class KeySpace {
     StoreKey key = StoreKey.of(prefix, formatted);
     for (int i = 0; i < nested.size(); i++) {
       if (nested.get(i).contains(key.bytes())) {
-        throw new IllegalArgumentException(collision("the key " + key, nested.get(i)));
+        throw new IllegalArgumentException(collisionMessage("the key " + key, nested.get(i)));
       }
     }
     return key;
@@ -57,8 +57,8 @@ public final class KeySpace {
 
   void recordWrite(StoreKey key) {
     byte[] bytes = key.bytes();
-    for (int i = prefix.length; i < Math.min(bytes.length, MAX_PREFIX); i++) {
-      if (bytes[i] == ':' && usedPrefixes.size() < MAX_REMEMBERED) {
+    for (int i = prefix.length; i < Math.min(bytes.length, MAX_PREFIX_BYTES); i++) {
+      if (bytes[i] == ':' && usedPrefixes.size() < MAX_USED_PREFIXES) {
         usedPrefixes.add(StoreKey.of(Arrays.copyOf(bytes, i + 1)));
       }
     }
@@ -68,7 +68,8 @@ public final class KeySpace {
   public void separateFrom(List<KeySpace> others) {
     for (KeySpace other : others) {
       if (Arrays.equals(prefix, other.prefix) || other.usedPrefixes.contains(StoreKey.of(prefix))) {
-        throw new IllegalStateException(collision("the prefix " + StoreKey.of(prefix), other));
+        throw new IllegalStateException(
+            collisionMessage("the prefix " + StoreKey.of(prefix), other));
       }
     }
     for (KeySpace other : others) {
@@ -85,7 +86,7 @@ public final class KeySpace {
         && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
   }
 
-  private String collision(String what, KeySpace other) {
+  private String collisionMessage(String what, KeySpace other) {
     return what
         + " of cache "
         + cache

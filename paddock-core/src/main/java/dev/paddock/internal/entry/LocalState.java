@@ -36,7 +36,7 @@ public final class LocalState<K, V> implements ChangeListener {
   private final CacheConfiguration<K, V> config;
   private final byte[] space;
   private final @Nullable NearCache<K, V> near;
-  private final @Nullable ChangeSubscription watch;
+  private final @Nullable ChangeSubscription changeSubscription;
   private final ExpiringMap<LoadedValue<V>> outageValues;
   private final ExpiringMap<Failure> failures;
 
@@ -68,7 +68,7 @@ public final class LocalState<K, V> implements ChangeListener {
                 config.nearTimeToLive().toNanos(),
                 config.nearMaximum(),
                 config.nearWeigher());
-    this.watch =
+    this.changeSubscription =
         near == null && barriers == null
             ? null
             : new ChangeSubscription(engine, events, space, near, barriers);
@@ -81,9 +81,9 @@ public final class LocalState<K, V> implements ChangeListener {
   }
 
   /** Subscribes to other processes' changes if the near cache or tags need them. */
-  public void watch() {
-    if (watch != null) {
-      watch.start();
+  public void subscribeToChanges() {
+    if (changeSubscription != null) {
+      changeSubscription.start();
     }
   }
 
@@ -91,7 +91,7 @@ public final class LocalState<K, V> implements ChangeListener {
    * Subscribes to invalidations while values are kept locally because Redis is out of memory. Other
    * processes can still invalidate keys in that state.
    */
-  public void watchWhileFull() {
+  public void subscribeWhileStoreIsFull() {
     watchUntilNanos =
         engine.env().nanoTime() + config.maxLoadTime().plus(config.outageTimeToLive()).toNanos();
     if (!config.outageTimeToLive().isZero() && watchingOutage.compareAndSet(false, true)) {
@@ -133,7 +133,7 @@ public final class LocalState<K, V> implements ChangeListener {
       int weight =
           Math.max(payload.size + key.bytes().length, MAX_OUTAGE_BYTES / MAX_OUTAGE_VALUES + 1);
       LoadedValue<V> kept = config.copyValues() ? loaded : new LoadedValue<>(loaded.value(), null);
-      unlessChanged(key, stamp, () -> outageValues.put(key, kept, weight, nanos));
+      runUnlessInvalidated(key, stamp, () -> outageValues.put(key, kept, weight, nanos));
     }
   }
 
@@ -143,10 +143,10 @@ public final class LocalState<K, V> implements ChangeListener {
 
   public void keepFailure(StoreKey key, long stamp, Throwable cause, long nanos) {
     Failure failure = new Failure(cause, engine.env().nanoTime() + nanos);
-    unlessChanged(key, stamp, () -> failures.put(key, failure, 1, nanos));
+    runUnlessInvalidated(key, stamp, () -> failures.put(key, failure, 1, nanos));
   }
 
-  private void unlessChanged(StoreKey key, long stamp, Runnable write) {
+  private void runUnlessInvalidated(StoreKey key, long stamp, Runnable write) {
     lock.lock();
     try {
       if (stamp == stamp(key)) {
@@ -162,7 +162,7 @@ public final class LocalState<K, V> implements ChangeListener {
     outageValues.remove(key);
     failures.remove(key);
     if (near != null) {
-      near.changed(key);
+      near.invalidate(key);
     }
   }
 
@@ -184,7 +184,7 @@ public final class LocalState<K, V> implements ChangeListener {
   public void raised(String label, long barrierMillis) {
     missed();
     if (near != null) {
-      near.raised(label);
+      near.invalidateTagOrAll(label);
     }
   }
 

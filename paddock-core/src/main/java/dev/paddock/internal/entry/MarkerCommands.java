@@ -93,8 +93,8 @@ final class MarkerCommands {
         then);
   }
 
-  void append(BarrierRequest request, StoreCallback<Reply> then) {
-    send("RAISE", Barriers.ALL, true, () -> store().append(request), then);
+  void appendToTagLog(BarrierRequest request, StoreCallback<Reply> then) {
+    send("RAISE", Barriers.CACHE_LABEL, true, () -> store().append(request), then);
   }
 
   void readLog(long from, StoreCallback<TagLog> then) {
@@ -104,7 +104,7 @@ final class MarkerCommands {
             gateway.callIfAvailable(
                 cache,
                 "READ_TAG_LOG",
-                barriers.keyOf(Barriers.ALL),
+                barriers.keyOf(Barriers.CACHE_LABEL),
                 () -> store().readLog(space, from),
                 done,
                 null),

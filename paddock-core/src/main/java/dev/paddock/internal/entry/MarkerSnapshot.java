@@ -32,24 +32,25 @@ public final class MarkerSnapshot {
   private final Barriers barriers;
   private final long keepMillis;
   private final long takenNanos;
-  private final Map<String, Reply> before;
+  private final Map<String, Reply> initialMarkers;
   private final Map<String, Reply> verified;
   private volatile boolean failed;
 
-  MarkerSnapshot(Environment env, Barriers barriers, long keepMillis, Map<String, Reply> before) {
+  MarkerSnapshot(
+      Environment env, Barriers barriers, long keepMillis, Map<String, Reply> initialMarkers) {
     this.env = env;
     this.barriers = barriers;
     this.keepMillis = keepMillis;
     this.takenNanos = env.nanoTime();
-    this.before = before;
-    this.verified = new ConcurrentHashMap<>(before);
+    this.initialMarkers = initialMarkers;
+    this.verified = new ConcurrentHashMap<>(initialMarkers);
   }
 
   /**
    * Adds the marker versions to a loaded entry, and makes the markers outlive it. An entry that
    * can't be shown to be valid gets a load start of 0, which every reader treats as invalidated.
    */
-  public void seal(StoredEntry entry, long ttlMillis, Consumer<StoredEntry> then) {
+  public void addVersionsToLoad(StoredEntry entry, long ttlMillis, Consumer<StoredEntry> then) {
     Consumer<Boolean> finish =
         valid -> {
           failed = !valid;
@@ -75,7 +76,7 @@ public final class MarkerSnapshot {
   }
 
   private boolean livesAtLeast(String label, long millis) {
-    Reply reply = before.get(label);
+    Reply reply = initialMarkers.get(label);
     return reply != null
         && reply.marker().ttlMillis() - (env.nanoTime() - reply.sentNanos()) / 1_000_000 >= millis;
   }
@@ -93,7 +94,7 @@ public final class MarkerSnapshot {
       then.accept(true);
       return;
     }
-    Marker cache = marker(Barriers.ALL);
+    Marker cache = marker(Barriers.CACHE_LABEL);
     barriers.commands.readLog(
         cache.logLength(),
         (log, error) ->
@@ -104,7 +105,7 @@ public final class MarkerSnapshot {
   }
 
   private boolean predatesLoad(String label, Marker marker) {
-    MarkerVersions.Seen seen = barriers.versions.of(label);
+    MarkerVersions.Seen seen = barriers.versions.lastSeen(label);
     return seen.version() == marker.version() && seen.sinceNanos() - takenNanos < 0;
   }
 
@@ -120,12 +121,12 @@ public final class MarkerSnapshot {
    *
    * @param raises {@link Barriers#invalidationCount()} at the call
    */
-  StoredEntry sealPut(StoredEntry entry, long callNanos, long raises) {
+  StoredEntry addVersionsToPut(StoredEntry entry, long callNanos, long raises) {
     long start = entry.loadStartMillis();
-    for (Map.Entry<String, Reply> each : before.entrySet()) {
+    for (Map.Entry<String, Reply> each : initialMarkers.entrySet()) {
       Marker marker = each.getValue().marker();
       long queuedMillis = (each.getValue().sentNanos() - callNanos) / 1_000_000;
-      if (barriers.raisedSince(each.getKey(), raises)
+      if (barriers.wasInvalidatedSince(each.getKey(), raises)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
         // Invalidate the entry itself, because the marker with the newer timestamp may have been
@@ -144,7 +145,7 @@ public final class MarkerSnapshot {
   private long adjustedLoadStart(List<String> tags, long loadStartMillis) {
     long start = loadStartMillis;
     for (String label : Barriers.labelsOf(tags)) {
-      Reply reply = before.get(label);
+      Reply reply = initialMarkers.get(label);
       // Another invalidation in the same millisecond would get the same timestamp.
       if (reply != null && barriers.ageMillis(reply.marker()) > 0) {
         start = Math.max(start, reply.marker().barrierMillis() + 1);
@@ -173,8 +174,9 @@ public final class MarkerSnapshot {
     for (String label : Barriers.labelsOf(tags)) {
       boolean unchanged =
           verified.containsKey(label)
-              ? barriers.versions.of(label).version() == marker(label).version()
-              : barriers.versions.of(Barriers.ALL).logLength() == marker(Barriers.ALL).logLength();
+              ? barriers.versions.lastSeen(label).version() == marker(label).version()
+              : barriers.versions.lastSeen(Barriers.CACHE_LABEL).logLength()
+                  == marker(Barriers.CACHE_LABEL).logLength();
       if (!unchanged) {
         return false;
       }

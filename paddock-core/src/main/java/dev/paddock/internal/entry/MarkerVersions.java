@@ -37,11 +37,11 @@ final class MarkerVersions {
    */
   record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}
 
-  private static final Seen NOTHING = new Seen(NO_VERSION, 0, 0, 0);
+  private static final Seen NEVER_SEEN = new Seen(NO_VERSION, 0, 0, 0);
 
   private final Environment env;
   private final Barriers barriers;
-  private final AtomicReference<@Nullable Seen> all = new AtomicReference<>();
+  private final AtomicReference<@Nullable Seen> cacheMarker = new AtomicReference<>();
   private final Cache<String, Seen> tags =
       Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
 
@@ -53,15 +53,15 @@ final class MarkerVersions {
     this.barriers = barriers;
   }
 
-  Seen of(String label) {
-    Seen seen = label.equals(Barriers.ALL) ? all.get() : tags.getIfPresent(label);
-    return seen == null ? NOTHING : seen;
+  Seen lastSeen(String label) {
+    Seen seen = label.equals(Barriers.CACHE_LABEL) ? cacheMarker.get() : tags.getIfPresent(label);
+    return seen == null ? NEVER_SEEN : seen;
   }
 
   void observe(String label, long version, long logLength, long sentNanos) {
     Seen seen = new Seen(version, logLength, sentNanos, env.nanoTime());
-    if (label.equals(Barriers.ALL)) {
-      all.updateAndGet(before -> before == null ? seen : latest(before, seen));
+    if (label.equals(Barriers.CACHE_LABEL)) {
+      cacheMarker.updateAndGet(before -> before == null ? seen : latest(before, seen));
     } else {
       tags.asMap().merge(label, seen, MarkerVersions::latest);
     }
@@ -78,7 +78,7 @@ final class MarkerVersions {
 
   /** Discards a marker's cached version, so that values that recorded one must be checked again. */
   void forget(String label) {
-    observe(label, NO_VERSION, of(label).logLength, env.nanoTime());
+    observe(label, NO_VERSION, lastSeen(label).logLength, env.nanoTime());
   }
 
   /** Checks an entry against the cached versions, without a round trip. */
@@ -88,8 +88,8 @@ final class MarkerVersions {
       return checkUnversioned(entry);
     }
     for (int i = 0; i < versions.size(); i++) {
-      String label = i == 0 ? Barriers.ALL : Barriers.labelOf(entry.tags().get(i - 1));
-      if (of(label).version != versions.get(i)) {
+      String label = i == 0 ? Barriers.CACHE_LABEL : Barriers.labelOf(entry.tags().get(i - 1));
+      if (lastSeen(label).version != versions.get(i)) {
         return Verdict.UNKNOWN;
       }
     }
@@ -101,7 +101,7 @@ final class MarkerVersions {
    * log but has no timestamp.
    */
   private Verdict checkUnversioned(StoredEntry entry) {
-    Seen cache = of(Barriers.ALL);
+    Seen cache = lastSeen(Barriers.CACHE_LABEL);
     if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {
       return Verdict.GOOD;
     }
@@ -135,7 +135,7 @@ final class MarkerVersions {
           (log, error) -> {
             if (log != null) {
               wholeLog = log;
-              observe(Barriers.ALL, log.version(), log.length(), sentNanos);
+              observe(Barriers.CACHE_LABEL, log.version(), log.length(), sentNanos);
             }
             then.accept(log == null ? null : checkAgainstLog(entry, log), error);
           });

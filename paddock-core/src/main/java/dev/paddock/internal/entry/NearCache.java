@@ -178,13 +178,13 @@ public final class NearCache<K, V> {
     }
   }
 
-  public void changed(StoreKey key) {
+  public void invalidate(StoreKey key) {
     keyStripes.incrementAndGet(stripe(key.hashCode()));
   }
 
   /** Invalidates a tag's entries, or all entries. Update {@link Barriers} first. */
-  public void raised(String label) {
-    if (label.equals(Barriers.ALL)) {
+  public void invalidateTagOrAll(String label) {
+    if (label.equals(Barriers.CACHE_LABEL)) {
       clear();
     } else {
       tagStripes.incrementAndGet(stripe(label.hashCode()));

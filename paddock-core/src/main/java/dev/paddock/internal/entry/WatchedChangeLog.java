@@ -90,7 +90,7 @@ public final class WatchedChangeLog implements ChangeLog {
   private CompletableFuture<Boolean> bypassIfRefused(Throwable failure) {
     Throwable cause = Completions.unwrap(failure);
     if (!(cause instanceof BatchedChangeLog.Refused) && !isRefusal.test(cause)) {
-      if (log.replies() == 0) {
+      if (log.replyCount() == 0) {
         scheduleProbe();
       }
       return CompletableFuture.failedFuture(cause);
@@ -114,7 +114,7 @@ public final class WatchedChangeLog implements ChangeLog {
     }
 
     void await(CompletableFuture<Boolean> reply, boolean shardAnswered) {
-      long replies = log.replies();
+      long replies = log.replyCount();
       CompletableFuture<Boolean> overdue = new CompletableFuture<>();
       Environment.Timer timer = schedule(() -> overdue.complete(true), REPLY_TIMEOUT_NANOS);
       var unused =
@@ -132,7 +132,7 @@ public final class WatchedChangeLog implements ChangeLog {
 
     private void onReplyOverdue(
         CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
-      if (log.replies() != replies && !reply.isDone()) {
+      if (log.replyCount() != replies && !reply.isDone()) {
         // The log is responding, and this request is only queued behind others.
         await(reply, false);
         return;
@@ -146,7 +146,7 @@ public final class WatchedChangeLog implements ChangeLog {
                 }
                 if (outage == null && !shardAnswered) {
                   await(reply.isCompletedExceptionally() ? command.get() : reply, true);
-                } else if (outage == null && log.replies() == replies) {
+                } else if (outage == null && log.replyCount() == replies) {
                   bypass("its shard does not answer.");
                   result.complete(true);
                 } else {
@@ -165,7 +165,7 @@ public final class WatchedChangeLog implements ChangeLog {
       schedule(
           () -> {
             probeScheduled.set(false);
-            var unused = isUnchanged(List.of(new byte[0]), 0, NOBODY, null);
+            var unused = isUnchanged(List.of(new byte[0]), 0, ANONYMOUS_WRITER, null);
           },
           FIRST_RETRY_NANOS);
     }
@@ -179,7 +179,7 @@ public final class WatchedChangeLog implements ChangeLog {
               + KEY
               + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
               + reason);
-      log.noteGap();
+      log.markChangesLost();
       retryUntilAnswered(FIRST_RETRY_NANOS, this::resume);
     }
   }
@@ -187,14 +187,14 @@ public final class WatchedChangeLog implements ChangeLog {
   /** Starts using the log again, and marks all keys as changed because changes went unrecorded. */
   private void resume() {
     bypassed.set(false);
-    log.noteGap();
+    log.markChangesLost();
     retryUntilAnswered(FIRST_RETRY_NANOS, () -> {});
     LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + KEY + " again.");
   }
 
   private void retryUntilAnswered(long pauseNanos, Runnable then) {
     var unused =
-        log.isUnchanged(List.of(new byte[0]), 0, NOBODY)
+        log.isUnchanged(List.of(new byte[0]), 0, ANONYMOUS_WRITER)
             .whenComplete(
                 (answer, failure) -> {
                   if (failure == null) {

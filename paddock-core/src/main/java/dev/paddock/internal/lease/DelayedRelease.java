@@ -59,7 +59,7 @@ final class DelayedRelease {
   }
 
   /** Extends the lease, or releases it when due. Reports whether it was ours; null if unknown. */
-  void step(Consumer<@Nullable Boolean> then) {
+  void extendOrRelease(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
     if (untilNanos - now <= 0 || engine.isClosed()) {
       release(then);
@@ -88,7 +88,7 @@ final class DelayedRelease {
                 // confirmed, leave it there: it keeps others out while restarted servers cannot
                 // vote.
                 if (confirmed) {
-                  stepAfter(Long.MAX_VALUE);
+                  scheduleExtendOrRelease(Long.MAX_VALUE);
                 } else {
                   release(released -> {});
                 }
@@ -111,14 +111,14 @@ final class DelayedRelease {
     storeExpiryNanos = keptUntilNanos;
     long longestMillis = engine.store().leaseTimeMax().toMillis();
     if (untilNanos - keptUntilNanos > 0) {
-      stepAfter(grantedMillis * 1_000_000L / 3);
+      scheduleExtendOrRelease(grantedMillis * 1_000_000L / 3);
     } else if (expires && engine.delayedReleases().size() > MAX_TRACKED_HOLDS) {
       engine.delayedReleases().remove(this);
     } else if (grantedMillis > longestMillis) {
       // Repeating the request brings the lease back to Redlock servers that have restarted.
-      stepAfter(longestMillis * 1_000_000L / 3);
+      scheduleExtendOrRelease(longestMillis * 1_000_000L / 3);
     } else {
-      stepAfter(Long.MAX_VALUE);
+      scheduleExtendOrRelease(Long.MAX_VALUE);
     }
   }
 
@@ -127,15 +127,16 @@ final class DelayedRelease {
     long leftNanos = storeExpiryNanos - now;
     if (leftNanos <= 0) {
       warnIfEarly(now, "the store is unreachable");
-      stepAfter(RETRY_NANOS_MAX);
+      scheduleExtendOrRelease(RETRY_NANOS_MAX);
     } else {
-      stepAfter(Math.max(RETRY_NANOS_MIN, Math.min(RETRY_NANOS_MAX, leftNanos / 6)));
+      scheduleExtendOrRelease(Math.max(RETRY_NANOS_MIN, Math.min(RETRY_NANOS_MAX, leftNanos / 6)));
     }
   }
 
-  private void stepAfter(long delayNanos) {
+  private void scheduleExtendOrRelease(long delayNanos) {
     engine.schedule(
-        () -> step(kept -> {}), Math.min(delayNanos, untilNanos - engine.env().nanoTime()));
+        () -> extendOrRelease(kept -> {}),
+        Math.min(delayNanos, untilNanos - engine.env().nanoTime()));
   }
 
   private void release(Consumer<@Nullable Boolean> then) {

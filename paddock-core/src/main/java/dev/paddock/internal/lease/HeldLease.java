@@ -51,7 +51,7 @@ final class HeldLease implements Lease {
   private final long token;
   private final long storeToken;
   private final long leaseTimeMillis;
-  private final long marginNanos;
+  private final long lossWarningMarginNanos;
   private final long acquiredNanos;
   private final long holdAtLeastNanos;
 
@@ -81,7 +81,7 @@ final class HeldLease implements Lease {
     this.storeToken = grant.token();
     this.token = engine.identity().tokenBase() + storeToken;
     this.leaseTimeMillis = Limits.millisRoundedUp(options.leaseTime());
-    this.marginNanos =
+    this.lossWarningMarginNanos =
         Math.min(LeaseTerms.clampToStore(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
     this.acquiredNanos = env.nanoTime();
     this.holdAtLeastNanos = options.holdAtLeast().toNanos();
@@ -117,7 +117,7 @@ final class HeldLease implements Lease {
       lock.unlock();
     }
     if (engine.store() instanceof LossWatch watching) {
-      Runnable cancel = watching.watch(name, owner, this::onSignal);
+      Runnable cancel = watching.watch(name, owner, this::onLossSignal);
       lock.lock();
       try {
         if (state == State.HELD) {
@@ -150,7 +150,7 @@ final class HeldLease implements Lease {
   }
 
   private void armLossTimer() {
-    lossTimer = engine.schedule(this::onLossTimer, leftNanos() - marginNanos);
+    lossTimer = engine.schedule(this::onLossTimer, leftNanos() - lossWarningMarginNanos);
   }
 
   private void onLossTimer() {
@@ -159,19 +159,19 @@ final class HeldLease implements Lease {
       if (state != State.HELD) {
         return;
       }
-      if (!isExpired() && leftNanos() - marginNanos > 0) {
+      if (!isExpired() && leftNanos() - lossWarningMarginNanos > 0) {
         armLossTimer();
         return;
       }
     } finally {
       lock.unlock();
     }
-    lose(null);
+    markLost(null);
   }
 
-  private void onSignal(LossWatch.Signal signal) {
+  private void onLossSignal(LossWatch.Signal signal) {
     if (signal == LossWatch.Signal.LOST) {
-      lose(LeaseEvent.LossReason.TAKEN);
+      markLost(LeaseEvent.LossReason.TAKEN);
     } else {
       extendInStore(renewalMillis(), outcome -> {});
     }
@@ -252,7 +252,7 @@ final class HeldLease implements Lease {
       lock.unlock();
     }
     if (!held) {
-      lose(null);
+      markLost(null);
       then.accept(ExtensionOutcome.LOST);
       return;
     }
@@ -292,11 +292,11 @@ final class HeldLease implements Lease {
       lock.unlock();
     }
     if (lost) {
-      lose(LeaseEvent.LossReason.TAKEN);
+      markLost(LeaseEvent.LossReason.TAKEN);
       return ExtensionOutcome.LOST;
     }
     if (!isValid()) {
-      lose(null);
+      markLost(null);
       return ExtensionOutcome.LOST;
     }
     if (engine.events().hasListeners()) {
@@ -306,7 +306,7 @@ final class HeldLease implements Lease {
   }
 
   /** Reports the loss once. A null reason means that the lease has run out of time. */
-  void lose(LeaseEvent.@Nullable LossReason reason) {
+  void markLost(LeaseEvent.@Nullable LossReason reason) {
     LeaseEvent.LossReason why;
     List<Runnable> toNotify;
     Runnable cancel;
@@ -579,7 +579,7 @@ final class HeldLease implements Lease {
       if (delayNanos > 0) {
         new DelayedRelease(
                 engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)
-            .step(then);
+            .extendOrRelease(then);
       } else {
         engine.releaseOrHandOver(new LeaseEngine.Release(name, owner, retryNanos, then));
       }

@@ -25,7 +25,7 @@ import java.util.function.Function;
  */
 public final class LeaseConnection {
   private final Environment env;
-  private final RetryingStoreOpener<LeaseEngine> opening;
+  private final RetryingStoreOpener<LeaseEngine> opener;
 
   /** Opens the store. With {@code startWithoutStore}, a failure is retried in the background. */
   public LeaseConnection(
@@ -37,7 +37,7 @@ public final class LeaseConnection {
       boolean startWithoutStore) {
     this.env = env;
     Wording wording = Wording.current();
-    opening =
+    opener =
         new RetryingStoreOpener<>(
             env,
             () -> {
@@ -46,15 +46,15 @@ public final class LeaseConnection {
             },
             late -> late.store().close());
     if (startWithoutStore) {
-      opening.openOrRetry("No lease is granted until then.");
+      opener.openOrRetry("No lease is granted until then.");
     } else {
-      opening.openNow();
+      opener.openNow();
     }
   }
 
   /** Returns the engine, or throws an exception that names the lease if the store is not open. */
   public LeaseEngine engine(String name) {
-    LeaseEngine engine = opening.opened();
+    LeaseEngine engine = opener.openedStore();
     if (engine == null) {
       throw notOpenException(name);
     }
@@ -64,7 +64,7 @@ public final class LeaseConnection {
   /** Runs an operation on the engine, or returns a failed future if the store is not open. */
   public <T> CompletableFuture<T> withEngine(
       String name, Function<LeaseEngine, CompletableFuture<T>> operation) {
-    LeaseEngine engine = opening.opened();
+    LeaseEngine engine = opener.openedStore();
     return engine == null
         ? CompletableFuture.failedFuture(notOpenException(name))
         : operation.apply(engine);
@@ -72,21 +72,21 @@ public final class LeaseConnection {
 
   private PaddockException notOpenException(String name) {
     String prefix = "can't use the lease " + name + ": ";
-    if (opening.isClosed()) {
+    if (opener.isClosed()) {
       return new PaddockClosedException(prefix + "closed before the store was reached");
     }
-    StoreException why = opening.notOpenException();
+    StoreException why = opener.notOpenException();
     return new StoreException(prefix + why.getMessage(), why.getCause(), false);
   }
 
   public List<Lease> held() {
-    LeaseEngine engine = opening.opened();
+    LeaseEngine engine = opener.openedStore();
     return engine == null ? List.of() : engine.held();
   }
 
   /** Closes the engine and the environment, and stops any attempt to connect. */
   public void close() {
-    LeaseEngine engine = opening.stopRetrying();
+    LeaseEngine engine = opener.stopRetrying();
     if (engine == null) {
       env.close();
     } else {

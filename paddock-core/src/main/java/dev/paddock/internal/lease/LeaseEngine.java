@@ -348,7 +348,7 @@ public final class LeaseEngine {
           if (error != null) {
             result.completeExceptionally(error);
           } else if (answer instanceof Grant grant) {
-            HeldLease lease = hold(grant, options);
+            HeldLease lease = startHolding(grant, options);
             if (!result.complete(Optional.of(lease))) {
               DirectCalls.releaseUnused(lease);
             }
@@ -398,8 +398,8 @@ public final class LeaseEngine {
             : new LeaseEvent.Refused(name, waited));
   }
 
-  /** Keeps a queue registered until the matching call of {@link #leave}. */
-  void retain(LeaseQueue queue) {
+  /** Keeps a queue registered until the matching call of {@link #releaseQueue}. */
+  void retainQueue(LeaseQueue queue) {
     queues.computeIfPresent(
         queue.name(),
         (n, present) -> {
@@ -408,7 +408,7 @@ public final class LeaseEngine {
         });
   }
 
-  void leave(LeaseQueue queue) {
+  void releaseQueue(LeaseQueue queue) {
     queues.computeIfPresent(
         queue.name(),
         (n, present) -> present == queue && --present.referenceCount == 0 ? null : present);
@@ -538,12 +538,12 @@ public final class LeaseEngine {
         new StoreException("ACQUIRE of the lease " + name + " " + why, null, false));
   }
 
-  HeldLease hold(Grant grant, LeaseOptions options) {
+  HeldLease startHolding(Grant grant, LeaseOptions options) {
     HeldLease lease = new HeldLease(this, grant, options);
     held.add(lease);
     lease.start();
     if (isClosed()) {
-      lease.lose(LeaseEvent.LossReason.CLOSED);
+      lease.markLost(LeaseEvent.LossReason.CLOSED);
     }
     return lease;
   }
@@ -711,7 +711,7 @@ public final class LeaseEngine {
     // Sorted, so that a simulation with the same seed is reproducible.
     held.stream()
         .sorted(Comparator.comparingLong(HeldLease::fencingToken))
-        .forEach(lease -> lease.lose(LeaseEvent.LossReason.CLOSED));
+        .forEach(lease -> lease.markLost(LeaseEvent.LossReason.CLOSED));
     delayedReleases.forEach(DelayedRelease::onClose);
     pausedCleanUps.forEach(this::resumeCleanUp);
     deadlines.expireAll();

@@ -89,7 +89,7 @@ final class LeaseGateway {
     }
 
     @Override
-    protected void expired() {
+    protected void onExpired() {
       fail(
           operation,
           name,

@@ -49,7 +49,7 @@ final class LeaseQueue {
   private final Serial serial;
   private final ArrayDeque<LeaseWaiter> waiters = new ArrayDeque<>();
   private @Nullable LeaseWaiter requestingWaiter;
-  private boolean othersAnnounced;
+  private boolean storeKnowsOfWaiters;
   private boolean retryImmediately;
   private int handovers;
   private boolean handingOver;
@@ -80,7 +80,7 @@ final class LeaseQueue {
         () -> {
           if (engine.isClosed()) {
             waiter.fail(closedException());
-            engine.leave(this);
+            engine.releaseQueue(this);
             return;
           }
           waiters.add(waiter);
@@ -131,7 +131,7 @@ final class LeaseQueue {
     if (waiter.timer != null) {
       waiter.timer.cancel();
     }
-    engine.leave(this);
+    engine.releaseQueue(this);
   }
 
   /** Stops polling if no waiters are left, and unsubscribes unless {@link #linger} delays that. */
@@ -151,7 +151,7 @@ final class LeaseQueue {
   /** Keeps the queue and its subscription for callers that come back soon. */
   private void linger() {
     if (lingerTimer == null && subscription != null && !waiters.isEmpty()) {
-      engine.retain(this);
+      engine.retainQueue(this);
       lingerTimer = engine.schedule(() -> serial.execute(this::onLingerEnd), LINGER_NANOS);
     }
   }
@@ -159,7 +159,7 @@ final class LeaseQueue {
   private void onLingerEnd() {
     lingerTimer = null;
     stopIfIdle();
-    engine.leave(this);
+    engine.releaseQueue(this);
   }
 
   private void attempt() {
@@ -175,11 +175,11 @@ final class LeaseQueue {
     }
     retryImmediately = false;
     requestingWaiter = head;
-    othersAnnounced = waiters.size() > 1;
+    storeKnowsOfWaiters = waiters.size() > 1;
     engine.attempt(
         name,
         head.options,
-        othersAnnounced ? LeaseRequest.Waiting.OTHERS : LeaseRequest.Waiting.REQUESTER,
+        storeKnowsOfWaiters ? LeaseRequest.Waiting.OTHERS : LeaseRequest.Waiting.REQUESTER,
         predecessor,
         (answer, error) -> serial.execute(() -> onAnswer(head, answer, error)));
   }
@@ -190,7 +190,7 @@ final class LeaseQueue {
     lastError = error;
     long leftMillis;
     if (answer instanceof LeaseEngine.Grant grant) {
-      HeldLease lease = engine.hold(grant, waiter.options);
+      HeldLease lease = engine.startHolding(grant, waiter.options);
       if (engine.store().handsOver()) {
         localHolder = lease;
         linger();
@@ -211,9 +211,9 @@ final class LeaseQueue {
       }
       waitedForTurn = false;
       // Without a subscription, no extra attempt is needed, because subscribing triggers one.
-      retryImmediately = !othersAnnounced && subscription != null && localHolder == null;
+      retryImmediately = !storeKnowsOfWaiters && subscription != null && localHolder == null;
     } else {
-      othersAnnounced = error == null;
+      storeKnowsOfWaiters = error == null;
       // Retry after a failed handover, because its cleanup may free the lock without notification.
       retryImmediately |= handingOver && error != null;
       if (waiter.timedOut && waiters.contains(waiter)) {
@@ -263,7 +263,7 @@ final class LeaseQueue {
       engine.send(release);
     } else if (handovers >= HANDOVERS_PER_TURN
         && engine.env().nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
-      if (!othersAnnounced) {
+      if (!storeKnowsOfWaiters) {
         attempt();
       }
       engine.send(release);

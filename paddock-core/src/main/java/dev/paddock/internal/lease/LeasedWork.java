@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs work under a lease, and releases the lease whether the work succeeds or fails. */
 public final class LeasedWork {
-  private final Object source;
+  private final Object leaseLock;
   private final LeaseEngine engine;
 
   /** Creates a runner. {@code source} identifies the calling lock to nested calls. */
-  public LeasedWork(Object source, LeaseEngine engine) {
-    this.source = source;
+  public LeasedWork(Object leaseLock, LeaseEngine engine) {
+    this.leaseLock = leaseLock;
     this.engine = engine;
   }
 
@@ -67,7 +67,7 @@ public final class LeasedWork {
     if (options.isInterruptOnLoss()) {
       lease.onLost(interrupter::interrupt);
     }
-    WorkScope scope = new WorkScope(source, lease);
+    WorkScope scope = new WorkScope(leaseLock, lease);
     @Nullable T value;
     try {
       value = scope.run(work);
@@ -110,7 +110,7 @@ public final class LeasedWork {
       LeaseOptions options,
       Function<Lease, ? extends CompletionStage<T>> work,
       CompletableFuture<LeaseRun<T>> result) {
-    WorkScope scope = new WorkScope(source, lease);
+    WorkScope scope = new WorkScope(leaseLock, lease);
     CompletionStage<T> stage;
     try {
       stage = requireNonNull(scope.run(work::apply), "the work's stage");

@@ -31,14 +31,14 @@ public final class WorkScope {
   }
 
   /** The {@code LeaseLock} that granted the lease. Only its identity matters. */
-  private final Object source;
+  private final Object leaseLock;
 
   private final Lease lease;
   private @Nullable WorkScope outer;
   private volatile @Nullable Sharing sharing;
 
-  WorkScope(Object source, Lease lease) {
-    this.source = source;
+  WorkScope(Object leaseLock, Lease lease) {
+    this.leaseLock = leaseLock;
     this.lease = lease;
   }
 
@@ -57,7 +57,7 @@ public final class WorkScope {
       }
       Sharing sharing = scope.sharing;
       if (sharing == null) {
-        sharing = begin.apply(scope.source, scope.lease);
+        sharing = begin.apply(scope.leaseLock, scope.lease);
         scope.sharing = sharing;
       }
       shared.add(kind.cast(sharing));

@@ -25,7 +25,7 @@ final class BlockedCalls {
   static final String NESTED = "N";
 
   /** Token for a possible deadlock: a permit holder is stuck on a cache outside this limit. */
-  static final String BLOCKED = "B";
+  static final String POSSIBLE_DEADLOCK = "B";
 
   /** Token for a reserved permit in use, sent for processes that have not reserved one. */
   static final String RESERVED = "R";
@@ -80,7 +80,7 @@ final class BlockedCalls {
       } else if (wait.keyDigest == null
           && now - wait.startNanos >= DEADLOCK_SUSPICION_NANOS
           && !wait.heldPermits.get(0).released) {
-        tokens.add(BLOCKED);
+        tokens.add(POSSIBLE_DEADLOCK);
       }
     }
     for (Wait wait : waitsWithoutPermit) {

@@ -75,9 +75,9 @@ public final class LoadLimiter {
   private final Set<Permit> reported = new LinkedHashSet<>();
 
   /** Queue lengths by cache. Refreshes count separately, so that they can't crowd out callers. */
-  private final Map<String, AtomicInteger> foregroundLengths = new HashMap<>();
+  private final Map<String, AtomicInteger> foregroundQueueLengths = new HashMap<>();
 
-  private final Map<String, AtomicInteger> refreshLengths = new HashMap<>();
+  private final Map<String, AtomicInteger> refreshQueueLengths = new HashMap<>();
 
   private Set<String> remoteWaits = new HashSet<>();
 
@@ -88,7 +88,7 @@ public final class LoadLimiter {
   private int overtakes;
   private int runningForeground;
   private long lastGrantNanos;
-  private @Nullable Permit cycleBreaker;
+  private @Nullable Permit deadlockBreakingPermit;
   private boolean watchingWaits;
   private volatile LoadLimitState state;
 
@@ -175,7 +175,7 @@ public final class LoadLimiter {
           }
           for (KeyDemand claim : permit.demands) {
             claim.permit = permit;
-            inherit(permit, claim);
+            applyDemand(permit, claim);
           }
           if (isAwaited(permit, BlockedCalls.NESTED)) {
             lease.reportSoon();
@@ -208,7 +208,7 @@ public final class LoadLimiter {
           claim.hasDbConnection |= withConnection;
           claim.borrowablePermits.addAll(permitsHeldBy(call));
           if (claim.permit != null && queued.contains(claim.permit)) {
-            inherit(claim.permit, claim);
+            applyDemand(claim.permit, claim);
           }
         });
   }
@@ -219,7 +219,7 @@ public final class LoadLimiter {
     return lenders;
   }
 
-  private void inherit(Permit permit, KeyDemand claim) {
+  private void applyDemand(Permit permit, KeyDemand claim) {
     permit.foreground |= claim.foreground;
     permit.nested |= claim.nested;
     permit.hasDbConnection |= claim.hasDbConnection;
@@ -319,14 +319,14 @@ public final class LoadLimiter {
 
     if (reservedLease != null
         && !queuedWithConnection.isEmpty()
-        && runningReserved < reservedLease.allowed()
+        && runningReserved < reservedLease.allowedLoads()
         && lease.leavesRoomFor(reservedLease)) {
       Permit permit = queuedWithConnection.iterator().next();
       permit.reserved = true;
       runningReserved++;
       grantTo(permit, new ArrayDeque<>(List.of(permit)));
     }
-    while (running < lease.allowed()) {
+    while (running < lease.allowedLoads()) {
       Set<Permit> next =
           foreground.isEmpty() && (lease.allowsRefresh() || !foregroundAtBulkhead.isEmpty())
               ? refreshes
@@ -335,11 +335,11 @@ public final class LoadLimiter {
         return;
       }
       lastGrantNanos = engine.env().nanoTime();
-      grantTo(firstOrConnected(next.iterator().next()));
+      grantTo(preferConnectionHolder(next.iterator().next()));
     }
   }
 
-  private Permit firstOrConnected(Permit first) {
+  private Permit preferConnectionHolder(Permit first) {
     boolean overtaken =
         !first.hasDbConnection && !queuedWithConnection.isEmpty() && overtakes < MAX_OVERTAKES;
     overtakes = overtaken ? overtakes + 1 : 0;
@@ -403,8 +403,8 @@ public final class LoadLimiter {
     if (!tokens.equals(lease.reportedWaits())) {
       lease.reportSoon();
     }
-    if (tokens.contains(BlockedCalls.BLOCKED)) {
-      breakCycle();
+    if (tokens.contains(BlockedCalls.POSSIBLE_DEADLOCK)) {
+      breakDeadlock();
     }
   }
 
@@ -422,7 +422,7 @@ public final class LoadLimiter {
       }
       permits.remove(permit);
       AtomicInteger length =
-          (permit.foreground ? foregroundLengths : refreshLengths)
+          (permit.foreground ? foregroundQueueLengths : refreshQueueLengths)
               .computeIfAbsent(permit.cache, cache -> new AtomicInteger());
       if (length.get() >= permit.maxQueued && permit.borrowablePermits.isEmpty()) {
         dequeue(permit);
@@ -446,7 +446,7 @@ public final class LoadLimiter {
     if (!remoteWaits.isEmpty() && !engine.isClosed()) {
       for (Permit permit : List.copyOf(queued)) {
         for (KeyDemand claim : permit.demands) {
-          if (remoteWaits.contains(BlockedCalls.NESTED + claim.key)) {
+          if (remoteWaits.contains(BlockedCalls.NESTED + claim.keyDigest)) {
             claim.yieldLease.run();
           }
         }
@@ -457,30 +457,31 @@ public final class LoadLimiter {
       }
     }
     grantAvailable();
-    if (remoteWaits.contains(BlockedCalls.BLOCKED)) {
-      breakCycle();
+    if (remoteWaits.contains(BlockedCalls.POSSIBLE_DEADLOCK)) {
+      breakDeadlock();
     }
     queueOrRefuse(reported);
   }
 
   private boolean isAwaited(Permit permit, String how) {
     return !remoteWaits.isEmpty()
-        && permit.demands.stream().anyMatch(claim -> remoteWaits.contains(how + claim.key));
+        && permit.demands.stream().anyMatch(claim -> remoteWaits.contains(how + claim.keyDigest));
   }
 
   /** Runs one nested load beyond the limit if the queue is stuck, to break a deadlock. */
-  private void breakCycle() {
+  private void breakDeadlock() {
     long before = engine.env().nanoTime() - BlockedCalls.DEADLOCK_SUSPICION_NANOS;
-    if (lastGrantNanos - before > 0 || (cycleBreaker != null && !cycleBreaker.released)) {
+    if (lastGrantNanos - before > 0
+        || (deadlockBreakingPermit != null && !deadlockBreakingPermit.released)) {
       return;
     }
-    cycleBreaker =
+    deadlockBreakingPermit =
         queued.stream()
             .filter(permit -> permit.nested && permit.startNanos - before <= 0)
             .findFirst()
             .orElse(null);
-    if (cycleBreaker != null) {
-      grantTo(cycleBreaker);
+    if (deadlockBreakingPermit != null) {
+      grantTo(deadlockBreakingPermit);
     }
   }
 }

@@ -32,7 +32,7 @@ public final class Permit {
 
   /** One key of the load, with the priority and the permits of the calls that wait for it. */
   public static final class KeyDemand {
-    final String key;
+    final String keyDigest;
     final Set<Permit> borrowablePermits = new LinkedHashSet<>();
     boolean foreground;
     boolean nested;
@@ -42,9 +42,9 @@ public final class Permit {
     /** Gives up the key's lease when another process's loader needs the key while it is queued. */
     final Runnable yieldLease;
 
-    public KeyDemand(StoreKey key, Runnable yieldLease) {
+    public KeyDemand(StoreKey keyDigest, Runnable yieldLease) {
       this.yieldLease = yieldLease;
-      this.key = BlockedCalls.digest(key);
+      this.keyDigest = BlockedCalls.digest(keyDigest);
     }
   }
 

@@ -61,11 +61,11 @@ final class PermitLease {
   private final List<CompletableFuture<Boolean>> pendingLeaves = new ArrayList<>();
 
   private int size;
-  private int reserved;
+  private int reservedPermits;
   private PermitRequest lastRequest;
   private PermitReply lastReply;
-  private long answeredNanos;
-  private int allowed;
+  private long leaseStartNanos;
+  private int allowedLoads;
   private int heldPermits;
   private boolean reportDue;
   private boolean reportInProgress;
@@ -74,14 +74,14 @@ final class PermitLease {
   private boolean leaving;
   private boolean lastReportFailed;
   private boolean outageSuspected;
-  private long replies;
+  private long replyCount;
 
   private boolean isRegistered;
   private long joinedNanos;
-  private int processes;
+  private int processCount;
 
   /** The process count before an idle period, kept because the store forgets idle processes. */
-  private int formerProcesses;
+  private int formerProcessCount;
 
   private @Nullable HintSubscription subscription;
   private boolean subscribed;
@@ -115,11 +115,11 @@ final class PermitLease {
 
   /** Shrinks this lease by the reserved permit, which has a lease of its own. */
   void excludeReservedPermit() {
-    reserved = 1;
+    reservedPermits = 1;
     size--;
     // Idle permits were counted against the larger size, so they must be asked for again.
-    reportDue |= allowed > 0;
-    allowed = usingLocalShare ? Math.min(allowed, fallbackShare()) : 0;
+    reportDue |= allowedLoads > 0;
+    allowedLoads = usingLocalShare ? Math.min(allowedLoads, fallbackShare()) : 0;
   }
 
   /**
@@ -127,12 +127,12 @@ final class PermitLease {
    * of the limit to be at least two.
    */
   boolean leavesRoomFor(PermitLease reserve) {
-    return !reserve.usingLocalShare || share() > 1;
+    return !reserve.usingLocalShare || localPermitShare() > 1;
   }
 
   /** Returns how many loads this process may run concurrently. */
-  int allowed() {
-    return usingLocalShare || isValid(answeredNanos) ? allowed : 0;
+  int allowedLoads() {
+    return usingLocalShare || isValid(leaseStartNanos) ? allowedLoads : 0;
   }
 
   private boolean isValid(long sentNanos) {
@@ -152,17 +152,17 @@ final class PermitLease {
     return lastRequest.waits();
   }
 
-  private int share() {
-    int count = Math.max(processes, formerProcesses);
+  private int localPermitShare() {
+    int count = Math.max(processCount, formerProcessCount);
     return unsupported ? sizeInEffect() : count == 0 ? 1 : Math.max(1, sizeInEffect() / count);
   }
 
   private int fallbackShare() {
-    return Math.max(1, share() - reserved);
+    return Math.max(1, localPermitShare() - reservedPermits);
   }
 
   private int sizeInEffect() {
-    return (unsupported ? size : Math.min(size, lastReply.permits())) + reserved;
+    return (unsupported ? size : Math.min(size, lastReply.permits())) + reservedPermits;
   }
 
   LoadLimitState state(int running, int runningReserved, int queued) {
@@ -172,7 +172,7 @@ final class PermitLease {
         Math.max(heldPermits, running) + runningReserved,
         running + runningReserved,
         queued,
-        share(),
+        localPermitShare(),
         !usingLocalShare);
   }
 
@@ -187,12 +187,12 @@ final class PermitLease {
     }
     outageSuspected = true;
     reportDue = true;
-    long before = replies;
+    long before = replyCount;
     engine.schedule(
         () ->
             serial.execute(
                 () -> {
-                  if (replies == before) {
+                  if (replyCount == before) {
                     outageSuspected = false;
                     // Only a reply from the store ends the fallback, and an idle lease would send
                     // no request.
@@ -243,7 +243,7 @@ final class PermitLease {
         foreground,
         wanted,
         waits,
-        isRegistered ? processes : 0,
+        isRegistered ? processCount : 0,
         leaving || !pendingLeaves.isEmpty()
             ? 0
             : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
@@ -253,9 +253,9 @@ final class PermitLease {
     timer.cancel();
     reportDue = false;
     reportInProgress = true;
-    allowed = usingLocalShare && wanted > 0 ? allowed : Math.min(allowed(), running);
+    allowedLoads = usingLocalShare && wanted > 0 ? allowedLoads : Math.min(allowedLoads(), running);
     usingLocalShare &= wanted > 0;
-    heldPermits = Math.max(running, allowed);
+    heldPermits = Math.max(running, allowedLoads);
     PermitRequest request =
         request(lastRequest.sequence() + 1, heldPermits, foreground, wanted, waits);
     lastRequest = request;
@@ -298,7 +298,7 @@ final class PermitLease {
   }
 
   private void onReply(PermitReply answer, long sentNanos) {
-    replies++;
+    replyCount++;
     outageSuspected = false;
     if (answer.processes() == 0) {
       unsupported = true;
@@ -312,25 +312,25 @@ final class PermitLease {
           "has "
               + limit.permits()
               + " permits here but "
-              + (answer.permits() + reserved)
+              + (answer.permits() + reservedPermits)
               + " in another process; the smaller number applies");
     } else if (!isReserve) {
       events.loadLimitRestored(limit.name());
     }
     lastReply = answer;
-    answeredNanos = sentNanos;
-    allowed = Math.min(answer.allowed(), size);
-    heldPermits = Math.max(heldPermits, allowed);
+    leaseStartNanos = sentNanos;
+    allowedLoads = Math.min(answer.allowed(), size);
+    heldPermits = Math.max(heldPermits, allowedLoads);
     lastReportFailed = false;
     usingLocalShare = false;
     if (!isRegistered) {
       isRegistered = true;
       joinedNanos = sentNanos;
-      formerProcesses = Math.max(formerProcesses, processes);
+      formerProcessCount = Math.max(formerProcessCount, processCount);
     } else if (sentNanos - joinedNanos >= MEMBERSHIP_NANOS) {
-      formerProcesses = 0;
+      formerProcessCount = 0;
     }
-    processes = answer.processes();
+    processCount = answer.processes();
     subscribe();
     long renewal = Math.min(limit.leaseTime().toNanos() / 3, subscribed ? RENEW_NANOS : POLL_NANOS);
     scheduleNext(
@@ -359,11 +359,11 @@ final class PermitLease {
 
   private void fallBack(String cause) {
     usingLocalShare = true;
-    allowed = fallbackShare();
+    allowedLoads = fallbackShare();
     if (!isReserve) {
       events.loadLimitDegraded(
           limit.name(),
-          cause + ", so this process uses " + share() + " of its permits independently");
+          cause + ", so this process uses " + localPermitShare() + " of its permits independently");
     }
     onPeerWaitTokens.accept(List.of());
   }
@@ -413,7 +413,7 @@ final class PermitLease {
 
   private void onNotified(int count, boolean report) {
     if (isRegistered) {
-      processes = count > 0 ? count : processes;
+      processCount = count > 0 ? count : processCount;
       reportDue |= report;
     }
   }

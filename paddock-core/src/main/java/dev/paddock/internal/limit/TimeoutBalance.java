@@ -58,7 +58,7 @@ public final class TimeoutBalance {
   }
 
   /** Returns whether the balance has not expired, and rounds to at least this many timeouts. */
-  public boolean reaches(int timeouts) {
+  public boolean hasRecentTimeouts(int timeouts) {
     return Math.round(netTimeouts) >= timeouts && isRecent();
   }
 

@@ -75,11 +75,11 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private final Environment env;
   private final BulkLoader<K, V> loader;
   private final KeySpace space;
-  private final CallerContext caller;
+  private final CallerContext callerContext;
   private final boolean reentrant;
   private final int maxBatchSize;
   private final Duration maxLoadTime;
-  private final StepExecutor context;
+  private final StepExecutor stepExecutor;
   private final Runnable onKeysCollected;
   private final Runnable onIdle;
 
@@ -96,7 +96,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   /**
    * Creates an empty bulk load.
    *
-   * @param caller the context to restore around the bulk loader
+   * @param callerContext the context to restore around the bulk loader
    * @param onKeysCollected runs when no key is expected any longer, before the ready keys are
    *     loaded
    * @param onIdle runs when no key is expected, ready or loading, which may have changed by then
@@ -104,19 +104,19 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   public BulkLoad(
       CacheParts<K, V> cache,
       BulkLoader<K, V> loader,
-      CallerContext caller,
-      StepExecutor context,
+      CallerContext callerContext,
+      StepExecutor stepExecutor,
       Runnable onKeysCollected,
       Runnable onIdle) {
     this.cache = cache;
     this.env = cache.engine().env();
     this.space = cache.space();
-    this.caller = caller;
+    this.callerContext = callerContext;
     this.reentrant = loader.equals(cache.config().bulkLoader());
     this.loader = loader;
     this.maxBatchSize = cache.config().maxBulkSize();
     this.maxLoadTime = cache.config().maxLoadTime();
-    this.context = context;
+    this.stepExecutor = stepExecutor;
     this.onKeysCollected = onKeysCollected;
     this.onIdle = onIdle;
   }
@@ -280,7 +280,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
             onBatchEnded(number);
           }
         };
-    if (parts.isEmpty() || !context.execute(step)) {
+    if (parts.isEmpty() || !stepExecutor.execute(step)) {
       step.dropped();
     }
   }
@@ -326,7 +326,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     List<StoreKey> storeKeys = parts.stream().map(part -> part.run.storeKey()).toList();
     List<Permit> scope =
         parts.stream().map(part -> part.run.borrowablePermits()).reduce(permits, Permit::union);
-    caller.run(
+    callerContext.run(
         () -> LoadStack.run(space, storeKeys, reentrant, scope, loading),
         error -> completeBatch(byKey, null, error, overdue, number, permits));
   }
@@ -393,7 +393,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   }
 
   private record BatchContext<K, V>(Map<K, KeyLoad<K, V>> byKey) implements BulkContext<K, V> {
-    private KeyLoad<K, V> part(K key) {
+    private KeyLoad<K, V> loadOf(K key) {
       KeyLoad<K, V> part = byKey.get(key);
       if (part == null) {
         throw new IllegalArgumentException(
@@ -404,17 +404,17 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
 
     @Override
     public LoadContext<K, V> of(K key) {
-      return part(key).run;
+      return loadOf(key).run;
     }
 
     @Override
     public void loaded(K key, @Nullable V value) {
-      part(key).result.complete(value);
+      loadOf(key).result.complete(value);
     }
 
     @Override
     public void failed(K key, Throwable cause) {
-      part(key).result.completeExceptionally(Objects.requireNonNull(cause, "cause"));
+      loadOf(key).result.completeExceptionally(Objects.requireNonNull(cause, "cause"));
     }
   }
 }

@@ -52,7 +52,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   private CallerContext context = CallerContext.NONE;
   private boolean fromBatch;
-  private boolean direct;
+  private boolean bypassesCache;
 
   private @Nullable StoredEntry tagCheckedEntry;
   private @Nullable StoredEntry staleFallback;
@@ -77,7 +77,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public volatile boolean waited;
 
   /** Ends the wait of a cancelled or released caller, on any thread. Set by {@link Callers}. */
-  volatile @Nullable Runnable onLeft;
+  volatile @Nullable Runnable onCallerLeft;
 
   /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
   volatile boolean chosenToLoad;
@@ -139,10 +139,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.context = context;
   }
 
-  /** Sets {@link #isFromBatch} and {@link #isDirect} for a call that a loader makes. */
+  /** Sets {@link #isFromBatch} and {@link #bypassesCache} for a call that a loader makes. */
   public void setNesting(boolean fromBatch, boolean direct) {
     this.fromBatch = fromBatch;
-    this.direct = direct;
+    this.bypassesCache = direct;
   }
 
   /**
@@ -154,12 +154,12 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /** Returns whether the call bypasses the cache, because waiting for its key could deadlock. */
-  public boolean isDirect() {
-    return direct;
+  public boolean bypassesCache() {
+    return bypassesCache;
   }
 
-  void makeDirect() {
-    direct = true;
+  void bypassCache() {
+    bypassesCache = true;
   }
 
   WaitHistory history() {
@@ -270,7 +270,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   boolean canUse(EntryPolicy<V> policy, StoredEntry entry) {
-    return policy.isGood(storeKey, entry, startNanos, hasCheckedTagsOf(entry));
+    return policy.isValid(storeKey, entry, startNanos, hasCheckedTagsOf(entry));
   }
 
   /** Returns whether this call has already checked the tags of an equivalent entry. */

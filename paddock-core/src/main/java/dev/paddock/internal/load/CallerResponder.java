@@ -28,17 +28,17 @@ final class CallerResponder<K, V> {
   private final FlightTable<K, V> table;
   private final StoreKey key;
   private final Callers<K, V> callers;
-  private final Supplier<StoreCondition> store;
+  private final Supplier<StoreCondition> storeCondition;
 
   CallerResponder(
       FlightTable<K, V> table,
       StoreKey key,
       Callers<K, V> callers,
-      Supplier<StoreCondition> store) {
+      Supplier<StoreCondition> storeCondition) {
     this.table = table;
     this.key = key;
     this.callers = callers;
-    this.store = store;
+    this.storeCondition = storeCondition;
   }
 
   /** Answers with a fresh entry from the store, which is null if it is unreadable. */
@@ -82,7 +82,7 @@ final class CallerResponder<K, V> {
   /** Handles a caller that has exceeded {@code maxWait}: it loads, gets a fallback, or fails. */
   void afterMaxWait(Call<K, V> call, boolean queued, Duration retryAfter) {
     if (call.isFromBatch()) {
-      call.makeDirect();
+      call.bypassCache();
       table.loadDirectly(call, requireNonNull(call.loader));
     } else if (queued) {
       table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
@@ -91,7 +91,7 @@ final class CallerResponder<K, V> {
       table.loadAlone(call, FlightMode.DEGRADED);
     } else {
       if (!table.fallbacks.hasFallback(call)) {
-        table.waitPolicy.warnings.exceededMaxWait(call);
+        table.waitPolicy.warnings.warnMaxWaitExceeded(call);
       }
       table.fallbacks.answer(call, Reason.MAX_WAIT, retryAfter, null);
     }
@@ -181,7 +181,7 @@ final class CallerResponder<K, V> {
   /** Gives a caller that was removed from the flight a failure, a stale value or another load. */
   void redirect(Call<K, V> call, NextStep next, UnstoredOutcome ending) {
     callers.endWait(call, ending == UnstoredOutcome.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
-    if (store.get() == StoreCondition.FAILED) {
+    if (storeCondition.get() == StoreCondition.FAILED) {
       call.nextAttempt.onStoreFailed();
     }
     if (table.waitPolicy.sharesUncached(call)) {

@@ -44,8 +44,8 @@ final class Callers<K, V> {
   private final Consumer<Call<K, V>> onMaxWait;
   private final WaitTimer timer;
   private final WaitCounter waits;
-  private final Set<Call<K, V>> covered = new LinkedHashSet<>();
-  private final Set<Call<K, V>> late = new LinkedHashSet<>();
+  private final Set<Call<K, V>> earlyArrivals = new LinkedHashSet<>();
+  private final Set<Call<K, V>> lateArrivals = new LinkedHashSet<>();
 
   Callers(
       CacheParts<K, V> parts,
@@ -62,45 +62,45 @@ final class Callers<K, V> {
   }
 
   void addLate(Call<K, V> call) {
-    late.add(call);
+    lateArrivals.add(call);
   }
 
   /** Marks all callers as having arrived before the lease request or load that starts next. */
-  void coverAll() {
-    covered.addAll(late);
-    late.clear();
+  void markAllArrivedEarly() {
+    earlyArrivals.addAll(lateArrivals);
+    lateArrivals.clear();
   }
 
   /** Moves a caller to the head of the list, so that it is the first to be asked to load. */
   void putFirst(Call<K, V> leader) {
-    List<Call<K, V>> before = covered();
-    covered.clear();
-    covered.add(leader);
-    covered.addAll(before);
+    List<Call<K, V>> before = earlyArrivals();
+    earlyArrivals.clear();
+    earlyArrivals.add(leader);
+    earlyArrivals.addAll(before);
   }
 
   boolean isEmpty() {
-    return covered.isEmpty() && late.isEmpty();
+    return earlyArrivals.isEmpty() && lateArrivals.isEmpty();
   }
 
-  List<Call<K, V>> covered() {
-    return List.copyOf(covered);
+  List<Call<K, V>> earlyArrivals() {
+    return List.copyOf(earlyArrivals);
   }
 
-  List<Call<K, V>> late() {
-    return List.copyOf(late);
+  List<Call<K, V>> lateArrivals() {
+    return List.copyOf(lateArrivals);
   }
 
   /** Returns all callers in a new, mutable list, with the late arrivals last. */
   List<Call<K, V>> all() {
-    List<Call<K, V>> all = new ArrayList<>(covered.size() + late.size());
-    covered.forEach(all::add);
-    late.forEach(all::add);
+    List<Call<K, V>> all = new ArrayList<>(earlyArrivals.size() + lateArrivals.size());
+    earlyArrivals.forEach(all::add);
+    lateArrivals.forEach(all::add);
     return all;
   }
 
-  boolean isCovered(Call<K, V> call) {
-    return covered.contains(call);
+  boolean arrivedEarly(Call<K, V> call) {
+    return earlyArrivals.contains(call);
   }
 
   /** Reports the waiters to the load limit, because the lease holder may be queued for a permit. */
@@ -117,12 +117,12 @@ final class Callers<K, V> {
   }
 
   boolean remove(Call<K, V> call) {
-    return covered.remove(call) || late.remove(call);
+    return earlyArrivals.remove(call) || lateArrivals.remove(call);
   }
 
   void clear() {
-    covered.clear();
-    late.clear();
+    earlyArrivals.clear();
+    lateArrivals.clear();
   }
 
   /** Removes the callers that were cancelled, interrupted or answered elsewhere. */
@@ -150,7 +150,7 @@ final class Callers<K, V> {
       return;
     }
     call.waited = true;
-    call.onLeft = () -> serial.accept(() -> endWaitIfPresent(call));
+    call.onCallerLeft = () -> serial.accept(() -> endWaitIfPresent(call));
     call.onWaitStarted();
     call.registerWaitWithOtherLimits(limiter);
     long now = engine.env().nanoTime();
@@ -182,7 +182,7 @@ final class Callers<K, V> {
   }
 
   private void endWaitIfPresent(Call<K, V> call) {
-    if (covered.contains(call) || late.contains(call)) {
+    if (earlyArrivals.contains(call) || lateArrivals.contains(call)) {
       endWait(call, WaitEnd.CANCELLED);
     }
   }
@@ -199,7 +199,7 @@ final class Callers<K, V> {
     cancelLoadTimer(call);
     Runnable expire =
         () -> {
-          if (covered.contains(call) || late.contains(call)) {
+          if (earlyArrivals.contains(call) || lateArrivals.contains(call)) {
             onTimeout.accept(call);
           }
         };

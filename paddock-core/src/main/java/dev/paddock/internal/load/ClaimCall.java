@@ -35,7 +35,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     }
   }
 
-  private final GrantingLoader<K, V> handover;
+  private final GrantingLoader<K, V> grantingLoader;
   private final CompletableFuture<Boolean> waiting = new CompletableFuture<>();
 
   public static <K, V> ClaimCall<K, V> of(
@@ -57,16 +57,16 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   private ClaimCall(
       K key,
       StoreKey storeKey,
-      GrantingLoader<K, V> handover,
+      GrantingLoader<K, V> grantingLoader,
       CallOptions<K, V> options,
       long startNanos) {
-    super(key, storeKey, handover, options, startNanos, false);
-    this.handover = handover;
+    super(key, storeKey, grantingLoader, options, startNanos, false);
+    this.grantingLoader = grantingLoader;
   }
 
   @Override
   public CompletableFuture<Answer> answer() {
-    return handover.answer;
+    return grantingLoader.answer;
   }
 
   @Override
@@ -94,7 +94,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** Ends the caller's wait without a value or a lease. */
   public void release() {
     if (answer().complete(new Unstored(null)) || answer().isCancelled()) {
-      Runnable endWait = onLeft;
+      Runnable endWait = onCallerLeft;
       if (endWait != null) {
         endWait.run();
       }
@@ -144,6 +144,6 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   @Override
   public boolean blocks() {
-    return handover.blocking;
+    return grantingLoader.blocking;
   }
 }

@@ -57,7 +57,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
   private final ShortLock lock = new ShortLock();
 
   /** The batch that is collecting keys, if any. Guarded by the lock. */
-  private @Nullable Batch open;
+  private @Nullable Batch openBatch;
 
   public CoalescedLoads(CacheParts<K, V> cache, BulkLoader<K, V> loader) {
     this.cache = cache;
@@ -77,7 +77,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
     boolean full;
     lock.lock();
     try {
-      Batch current = open;
+      Batch current = openBatch;
       if (current != null && current.keys.contains(storeKey)) {
         before = current;
         current = null;
@@ -88,7 +88,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       // The batch is paused, so no user code runs under the lock.
       value = batch.load.loadAsync(key, context);
       full = batch.keys.size() >= config.maxBulkSize();
-      open = full ? null : batch;
+      openBatch = full ? null : batch;
     } finally {
       lock.unlock();
     }
@@ -133,8 +133,8 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       }
       batch.closed = true;
       timer = batch.timer;
-      if (open == batch) {
-        open = null;
+      if (openBatch == batch) {
+        openBatch = null;
       }
     } finally {
       lock.unlock();
@@ -151,7 +151,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
   }
 
   /** Returns a loader that runs on the current thread, where recursive loads can be detected. */
-  Loader<K, V> inline() {
+  Loader<K, V> sameThreadLoader() {
     return new BulkLoad<>(
         cache,
         loader,

@@ -28,7 +28,7 @@ final class FillWriter {
   private final CacheParts<?, ?> cache;
   private final EngineContext engine;
   private final Gateway gateway;
-  private final LeaseSizing leases;
+  private final LeaseSizing leaseSizing;
 
   /**
    * For each key, the owner of the latest unanswered release that reports an {@link
@@ -36,11 +36,11 @@ final class FillWriter {
    */
   private final Map<StoreKey, String> pendingOutcomeReports = new ConcurrentHashMap<>();
 
-  FillWriter(CacheParts<?, ?> cache, LeaseSizing leases) {
+  FillWriter(CacheParts<?, ?> cache, LeaseSizing leaseSizing) {
     this.cache = cache;
     this.engine = cache.engine();
     this.gateway = engine.gateway();
-    this.leases = leases;
+    this.leaseSizing = leaseSizing;
   }
 
   /** Returns how long the store keeps a lease's record, so that it can check a late fill. */
@@ -71,7 +71,7 @@ final class FillWriter {
       return;
     }
     long ttl = request.ttlMillis();
-    markers.seal(
+    markers.addVersionsToLoad(
         request.entry(),
         ttl,
         entry ->
@@ -127,13 +127,13 @@ final class FillWriter {
 
   /** Releases a lease; completes with true if the owner still had it. Never fails. */
   CompletionStage<Boolean> release(StoreKey key, String owner, long coolDownMillis) {
-    long grace = graceMillis(leases.leaseMillis());
+    long grace = graceMillis(leaseSizing.leaseMillis());
     return release(key, () -> gateway.store().release(key, owner, coolDownMillis, grace));
   }
 
   /** Releases a lease, and tells the waiters in other processes how its load has ended. */
   void release(StoreKey key, String owner, UnstoredOutcome ending) {
-    long grace = graceMillis(leases.leaseMillis());
+    long grace = graceMillis(leaseSizing.leaseMillis());
     pendingOutcomeReports.put(key, owner);
     var unused =
         release(key, () -> gateway.store().releaseAndTally(key, owner, grace, ending.weight))
@@ -146,7 +146,7 @@ final class FillWriter {
 
   /** Releases the lease of a running load, whose value can still be stored later. */
   CompletionStage<Boolean> releaseEarly(StoreKey key, String owner) {
-    long grace = graceMillis(leases.leaseMillis());
+    long grace = graceMillis(leaseSizing.leaseMillis());
     return release(key, () -> gateway.store().releaseEarly(key, owner, grace));
   }
 
@@ -168,12 +168,13 @@ final class FillWriter {
   }
 
   /**
-   * Replaces the {@link LoadNote} of a lease, or releases the lease if it was invalidated. Never
+   * Replaces the {@link LoadStatus} of a lease, or releases the lease if it was invalidated. Never
    * fails.
    *
    * @param minMillis how long the lease is to last from now, if that exceeds its usual length
    */
-  CompletionStage<Boolean> updateNote(StoreKey key, FillLease lease, long note, long minMillis) {
+  CompletionStage<Boolean> publishLoadStatus(
+      StoreKey key, FillLease lease, long note, long minMillis) {
     long millis = Math.max(minMillis, lease.leaseMillis());
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     gateway.call(

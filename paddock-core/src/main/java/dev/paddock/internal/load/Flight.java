@@ -45,7 +45,7 @@ public final class Flight<K, V> {
   private final StoreKey key;
   private final Serial serial = new Serial(this::onInternalFailure);
   private final Callers<K, V> callers;
-  private final CallerResponder<K, V> answers;
+  private final CallerResponder<K, V> responder;
   private final Hedging<K, V> hedging;
   private final LoadTimeouts<K, V> timeouts;
   private final CurrentLease lease;
@@ -79,12 +79,12 @@ public final class Flight<K, V> {
     this.timer = new RestartableTimer(engine);
     this.lease = new CurrentLease(table.writer, key);
     this.callers = new Callers<>(cache, table.waits, serial::execute, this::onMaxWait);
-    this.answers = new CallerResponder<>(table, key, callers, this::storeCondition);
+    this.responder = new CallerResponder<>(table, key, callers, this::storeCondition);
     this.timeouts = new LoadTimeouts<>(table, callers, this::onLoadTimeout, this::retryAfter);
-    this.hedging = new Hedging<>(this, table, callers, answers, serial);
+    this.hedging = new Hedging<>(this, table, callers, responder, serial);
     FlightParts<K, V> parts =
         new FlightParts<>(
-            table, key, mode, early, serial, callers, answers, hedging, timeouts, lease);
+            table, key, mode, early, serial, callers, responder, hedging, timeouts, lease);
     this.acquisition = new Acquisition<>(this, parts, missKnown);
     this.supervisor = new LoadSupervisor<>(this, parts);
   }
@@ -184,7 +184,7 @@ public final class Flight<K, V> {
 
   /** Returns whether the load was abandoned while its loader was still running. */
   public boolean isOverdue() {
-    return state == FlightState.ABANDONED && !supervisor.isDeferred();
+    return state == FlightState.ABANDONED && !supervisor.awaitsCommit();
   }
 
   boolean isJoinable() {
@@ -195,7 +195,7 @@ public final class Flight<K, V> {
   void markDetached() {
     LoadAttempt<K, V> load = supervisor.attempt();
     if (load != null) {
-      load.detached = true;
+      load.keyChangedLocally = true;
     }
   }
 
@@ -229,7 +229,7 @@ public final class Flight<K, V> {
   private void onNotAdmitted() {
     if (state == FlightState.NEW) {
       cache.events().loadRefused(key);
-      answers.failAll(finish(), Reason.QUEUE_FULL, Duration.ZERO, null);
+      responder.failAll(finish(), Reason.QUEUE_FULL, Duration.ZERO, null);
     }
   }
 
@@ -315,7 +315,7 @@ public final class Flight<K, V> {
 
   private void onMaxWait(Call<K, V> call) {
     boolean queued = supervisor.isQueued();
-    answers.afterMaxWait(call, queued, retryAfter());
+    responder.afterMaxWait(call, queued, retryAfter());
     if (queued && !finishIfUnneeded()) {
       supervisor.leaveBatchOf(call);
     }
@@ -360,7 +360,7 @@ public final class Flight<K, V> {
   void acquire() {
     timer.cancel();
     if (!finishIfUnneeded()) {
-      callers.coverAll();
+      callers.markAllArrivedEarly();
       state = FlightState.ACQUIRING;
       acquisition.attempt();
     }
@@ -390,14 +390,14 @@ public final class Flight<K, V> {
 
   /** Serves the callers that arrived before the request. Later ones read the key again. */
   void onHit(@Nullable StoredEntry entry) {
-    List<Call<K, V>> served = callers.covered();
-    List<Call<K, V>> again = callers.late();
+    List<Call<K, V>> served = callers.earlyArrivals();
+    List<Call<K, V>> again = callers.lateArrivals();
     // Serve the callers before finish(), which makes a system call to unsubscribe.
     table.stopJoins(key, this);
     table.unregister(this);
-    answers.serve(served, entry);
+    responder.serve(served, entry);
     finish();
-    answers.startOver(again);
+    responder.startOver(again);
   }
 
   void onGranted() {
@@ -442,12 +442,12 @@ public final class Flight<K, V> {
     if (callers.isEmpty()) {
       backOff(engine.gateway().timeoutMillis());
     } else {
-      answers.failAll(finish(), Reason.QUEUE_FULL, Duration.ZERO, null);
+      responder.failAll(finish(), Reason.QUEUE_FULL, Duration.ZERO, null);
     }
   }
 
   void beginLoad() {
-    callers.coverAll();
+    callers.markAllArrivedEarly();
     state = FlightState.LOADING;
     supervisor.begin(acquisition.startState());
   }
@@ -486,15 +486,15 @@ public final class Flight<K, V> {
     lease.forget();
     LoadAttempt<K, V> load = supervisor.attempt();
     boolean loading = state.expectsResult();
-    List<Call<K, V>> served = state == FlightState.FILLING ? callers.covered() : List.of();
+    List<Call<K, V>> served = state == FlightState.FILLING ? callers.earlyArrivals() : List.of();
     for (Call<K, V> call : finish()) {
       if (loading && load != null && load.blocksThreadOf(call)) {
         // This caller's thread is running the loader, so it still gets the loader's result.
         state = FlightState.ABANDONED;
         callers.addLate(call);
-        callers.coverAll();
+        callers.markAllArrivedEarly();
       } else if (load != null && served.contains(call)) {
-        answers.deliver(load, call);
+        responder.deliver(load, call);
       } else {
         callers.endWait(call, WaitEnd.FAILED);
         call.fail(new PaddockClosedException("closed while waiting for " + key));

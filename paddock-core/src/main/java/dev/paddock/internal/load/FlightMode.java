@@ -29,7 +29,7 @@ enum FlightMode {
   }
 
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
-  boolean countsForWaiters() {
+  boolean affectsWaitPolicy() {
     // A refresh has a value to fall back on, and nobody else waits for a private load.
     return this != REFRESH && this != PRIVATE;
   }

@@ -21,7 +21,7 @@ record FlightParts<K, V>(
     @Nullable StoredEntry entryToRefresh,
     Serial serial,
     Callers<K, V> callers,
-    CallerResponder<K, V> answers,
+    CallerResponder<K, V> responder,
     Hedging<K, V> hedging,
     LoadTimeouts<K, V> timeouts,
     CurrentLease lease) {}

@@ -53,7 +53,7 @@ public final class FlightTable<K, V> {
   private final Map<StoreKey, Flight<K, V>> joinable = new ConcurrentHashMap<>();
 
   /** The flights of calls that {@linkplain NextAttempt#isInProcess avoid the store}. */
-  private final Map<StoreKey, Flight<K, V>> inProcess = new ConcurrentHashMap<>();
+  private final Map<StoreKey, Flight<K, V>> localOnlyFlights = new ConcurrentHashMap<>();
 
   /** All flights by ID. They are sorted so that closing is deterministic. */
   private final Map<Long, Flight<K, V>> all = new ConcurrentSkipListMap<>();
@@ -140,7 +140,7 @@ public final class FlightTable<K, V> {
   private @Nullable Flight<K, V> beginOrFind(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights =
-        calls.get(0).nextAttempt.isInProcess() ? inProcess : joinable;
+        calls.get(0).nextAttempt.isInProcess() ? localOnlyFlights : joinable;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
@@ -261,8 +261,8 @@ public final class FlightTable<K, V> {
         new LoadRun<>(
             call.key,
             call.storeKey,
-            call.isDirect() && loader instanceof CoalescedLoads<K, V> batches
-                ? batches.inline()
+            call.bypassesCache() && loader instanceof CoalescedLoads<K, V> batches
+                ? batches.sameThreadLoader()
                 : loader,
             null,
             cache,
@@ -351,13 +351,16 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /** Returns a live view of the keys of {@link #inProcess}. Removing one stops callers joining. */
+  /**
+   * Returns a live view of the keys of {@link #localOnlyFlights}. Removing one stops callers
+   * joining.
+   */
   public Set<StoreKey> inProcessKeys() {
-    return inProcess.keySet();
+    return localOnlyFlights.keySet();
   }
 
   boolean isJoinable(StoreKey key, Flight<K, V> flight) {
-    return joinable.get(key) == flight || inProcess.get(key) == flight;
+    return joinable.get(key) == flight || localOnlyFlights.get(key) == flight;
   }
 
   /** Calls {@link #detach(StoreKey)} for every matching key that has a flight. */
@@ -367,7 +370,7 @@ public final class FlightTable<K, V> {
 
   void stopJoins(StoreKey key, Flight<K, V> flight) {
     joinable.remove(key, flight);
-    inProcess.remove(key, flight);
+    localOnlyFlights.remove(key, flight);
   }
 
   void unregister(Flight<K, V> flight) {

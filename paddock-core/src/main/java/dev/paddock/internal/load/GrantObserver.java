@@ -22,5 +22,5 @@ public interface GrantObserver {
   }
 
   /** Called when the load has ended. The TTL is that of its value, or null. */
-  void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos);
+  void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos);
 }

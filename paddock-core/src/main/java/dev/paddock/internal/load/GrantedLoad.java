@@ -41,7 +41,7 @@ public final class GrantedLoad<K, V> implements Grant {
     this.settled =
         attempt.settled.whenComplete(
             (outcome, never) ->
-                observer.ended(
+                observer.onLoadEnded(
                     FillWriter.provesNotInvalidated(outcome), filledTtl, attempt.loadNanos()));
   }
 
@@ -58,12 +58,12 @@ public final class GrantedLoad<K, V> implements Grant {
   public boolean isCurrent() {
     // Avoid attempt.isCurrent(): its change counters are shared between keys, so a large
     // transaction's writes to other keys would look like a change to this one.
-    return !(attempt.detached || attempt.unregistered) || attempt.flight.isJoinable();
+    return !(attempt.keyChangedLocally || attempt.unregistered) || attempt.flight.isJoinable();
   }
 
   /** Records that the caller has found a value, and will not run its method. */
   public void markAvoided() {
-    attempt.avoided = true;
+    attempt.loadAvoided = true;
   }
 
   /** Keeps new callers from joining the other loads of its key in this process. */
@@ -196,7 +196,7 @@ public final class GrantedLoad<K, V> implements Grant {
   @Override
   public CompletableFuture<?> whenNoWaiters() {
     CompletableFuture<Boolean> unawaited = new CompletableFuture<>();
-    attempt.supervisor.whenUnawaited(attempt, unawaited);
+    attempt.supervisor.whenNoWaiters(attempt, unawaited);
     return unawaited;
   }
 

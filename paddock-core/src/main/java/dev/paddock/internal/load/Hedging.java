@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.internal.Serial;
-import dev.paddock.internal.load.LoadNote.Phase;
+import dev.paddock.internal.load.LoadStatus.Phase;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.Environment;
@@ -31,29 +31,29 @@ import org.jspecify.annotations.Nullable;
  * <em>former</em> waiters, and still get a result that is not stored, as in an outage.
  */
 final class Hedging<K, V> {
-  /** A lease request's encoded {@link LoadNote}, and the lease that it takes over, if any. */
-  record LeaseTerms(long note, long epoch, long seq) {
+  /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */
+  record LeaseTerms(long encodedStatus, long epoch, long seq) {
     static final LeaseTerms NONE = new LeaseTerms(0, StoredEntry.NO_EPOCH, 0);
   }
 
-  private record Holder(long epoch, long seq, LoadNote note, long sinceNanos) {}
+  private record Holder(long epoch, long seq, LoadStatus status, long sinceNanos) {}
 
-  private record FormerWaiter<K, V>(Call<K, V> call, boolean covered) {}
+  private record FormerWaiter<K, V>(Call<K, V> call, boolean arrivedEarly) {}
 
   /**
    * The delay before waiters learn that a value awaits a commit. Most commits come sooner, which
    * saves a command and lets every waiter get the value.
    */
-  private static final long COMMIT_NOTE_NANOS = 20_000_000L;
+  private static final long COMMIT_NOTIFICATION_DELAY_NANOS = 20_000_000L;
 
   private final Flight<K, V> flight;
   private final FlightTable<K, V> table;
   private final WaitPolicy policy;
   private final EngineContext engine;
   private final Callers<K, V> callers;
-  private final CallerResponder<K, V> answers;
+  private final CallerResponder<K, V> responder;
   private final Serial serial;
-  private final List<FormerWaiter<K, V>> movedWaiters = new ArrayList<>();
+  private final List<FormerWaiter<K, V>> formerWaiters = new ArrayList<>();
 
   private @Nullable Holder holder;
 
@@ -69,10 +69,10 @@ final class Hedging<K, V> {
   /** Whether the callers have already waited for an earlier load of the key. */
   private boolean replacesLoad;
 
-  private CompletionStage<?> noteUpdates = CompletableFuture.completedFuture(true);
+  private CompletionStage<?> statusUpdates = CompletableFuture.completedFuture(true);
 
   private @Nullable LoadAttempt<K, V> load;
-  private @Nullable LoadNote note;
+  private @Nullable LoadStatus loadStatus;
   private long runningSinceNanos;
   private int nestedLoads;
   private @Nullable FillLease ownedLease;
@@ -84,9 +84,9 @@ final class Hedging<K, V> {
       Flight<K, V> flight,
       FlightTable<K, V> table,
       Callers<K, V> callers,
-      CallerResponder<K, V> answers,
+      CallerResponder<K, V> responder,
       Serial serial) {
-    this.answers = answers;
+    this.responder = responder;
     this.flight = flight;
     this.table = table;
     this.policy = table.waitPolicy;
@@ -98,15 +98,15 @@ final class Hedging<K, V> {
   /** Chooses which waiter runs a hedged load or a retry. */
   void chooseLeader() {
     if (policy.isAdaptive() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
-      callers.coverAll();
-      callers.putFirst(WaitPolicy.chooseNextLoader(callers.covered(), hedges));
+      callers.markAllArrivedEarly();
+      callers.putFirst(WaitPolicy.chooseNextLoader(callers.earlyArrivals(), hedges));
     }
   }
 
   /** Returns the load status to send with the next lease request, and any lease to take over. */
   LeaseTerms nextLeaseTerms(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
     if (leaseToTakeOver != null) {
-      long encoded = policy.loadNoteFor(callers.all().get(0), 0).encode();
+      long encoded = policy.loadStatusFor(callers.all().get(0), 0).encode();
       leaseTerms = new LeaseTerms(encoded, leaseToTakeOver.epoch(), leaseToTakeOver.seq());
       return leaseTerms;
     }
@@ -114,11 +114,11 @@ final class Hedging<K, V> {
       return LeaseTerms.NONE;
     }
     Holder overtaken = untilTakeover() <= 0 ? holder : null;
-    hedges = overtaken != null ? overtaken.note.hedges() + 1 : hedgesWithoutLease();
+    hedges = overtaken != null ? overtaken.status.hedges() + 1 : hedgesWithoutLease();
     chooseLeader();
     Call<K, V> leader =
         callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
-    long encoded = policy.loadNoteFor(leader, hedges).encode();
+    long encoded = policy.loadStatusFor(leader, hedges).encode();
     leaseTerms =
         overtaken == null
             ? new LeaseTerms(encoded, StoredEntry.NO_EPOCH, 0)
@@ -155,23 +155,23 @@ final class Hedging<K, V> {
     takeoverRefused = same && (takeoverRefused || leaseTerms.epoch != StoredEntry.NO_EPOCH);
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
-      LoadNote noted = LoadNote.decode(reply.note());
+      LoadStatus noted = LoadStatus.decode(reply.note());
       // The wait for a commit counts towards the load's time.
       if (before != null && same && noted.phase() == Phase.COMMITTING) {
         since = before.sinceNanos;
       }
       holder = new Holder(reply.epoch(), reply.seq(), noted, since);
     } else if (!same) {
-      long usual = policy.loadNoteFor(callers.all().get(0), 0).usualMillis();
-      LoadNote guess = new LoadNote(usual, 0, Phase.WITH_CONNECTION);
+      long usual = policy.loadStatusFor(callers.all().get(0), 0).usualMillis();
+      LoadStatus guess = new LoadStatus(usual, 0, Phase.WITH_CONNECTION);
       holder = new Holder(reply.epoch(), reply.seq(), guess, now);
     }
     hedges = hedgesWithoutLease();
     replacesLoad = true;
     for (Call<K, V> call : callers.all()) {
       call.history()
-          .addLoad(reply.epoch(), reply.seq(), LoadNote.decode(reply.note()).hedges() > 0);
-      trySkipCommitWait(call, requireNonNull(holder).note);
+          .addLoad(reply.epoch(), reply.seq(), LoadStatus.decode(reply.note()).hedges() > 0);
+      trySkipCommitWait(call, requireNonNull(holder).status);
     }
   }
 
@@ -189,8 +189,8 @@ final class Hedging<K, V> {
   /** Records that a new caller waits for the lease holder's load. */
   void onJoined(Call<K, V> call) {
     if (holder != null) {
-      call.history().addLoad(holder.epoch, holder.seq, holder.note.hedges() > 0);
-      trySkipCommitWait(call, holder.note);
+      call.history().addLoad(holder.epoch, holder.seq, holder.status.hedges() > 0);
+      trySkipCommitWait(call, holder.status);
     }
   }
 
@@ -207,26 +207,29 @@ final class Hedging<K, V> {
     Runnable notifyWaiters =
         () -> {
           if (load == deferred) {
-            note = new LoadNote(requireNonNull(note).usualMillis(), hedges, Phase.COMMITTING);
+            loadStatus =
+                new LoadStatus(requireNonNull(loadStatus).usualMillis(), hedges, Phase.COMMITTING);
             if (lease != null) {
               lease.end();
             }
-            updateNote(lease, note, waitNanos / 1_000_000L);
+            publishLoadStatus(lease, loadStatus, waitNanos / 1_000_000L);
             waiters().forEach(this::scheduleOverdueCheck);
           }
         };
-    engine.schedule(() -> serial.execute(notifyWaiters), COMMIT_NOTE_NANOS);
+    engine.schedule(() -> serial.execute(notifyWaiters), COMMIT_NOTIFICATION_DELAY_NANOS);
   }
 
   /**
    * Lets a caller run its own method instead of waiting for a commit, if its own transaction has
    * deferred puts that others may wait for. Returns whether the caller has left.
    */
-  private boolean trySkipCommitWait(Call<K, V> call, LoadNote awaited) {
+  private boolean trySkipCommitWait(Call<K, V> call, LoadStatus awaited) {
     boolean leaves =
-        awaited.phase() == Phase.COMMITTING && call.claimant().holdsPuts() && callers.remove(call);
+        awaited.phase() == Phase.COMMITTING
+            && call.claimant().hasDeferredPuts()
+            && callers.remove(call);
     if (leaves) {
-      answers.redirect(call, WaitPolicy.NextStep.ALONE, UnstoredOutcome.UNSTORED);
+      responder.redirect(call, WaitPolicy.NextStep.ALONE, UnstoredOutcome.UNSTORED);
     }
     return leaves;
   }
@@ -247,7 +250,7 @@ final class Hedging<K, V> {
     Holder other = holder;
     return other == null || takeoverRefused || call.hasEnded()
         ? WaitPolicy.NEVER
-        : WaitPolicy.hedgeDelayNanos(other.note, call.claimant().holdsConnection())
+        : WaitPolicy.hedgeDelayNanos(other.status, call.claimant().holdsConnection())
             - (engine.env().nanoTime() - other.sinceNanos);
   }
 
@@ -267,7 +270,7 @@ final class Hedging<K, V> {
 
   /** Marks the load as queued for a permit. Nobody hedges it then, as a hedge would queue too. */
   void onQueued(@Nullable FillLease lease) {
-    updateNote(lease, new LoadNote(0, hedges, Phase.QUEUED), 0);
+    publishLoadStatus(lease, new LoadStatus(0, hedges, Phase.QUEUED), 0);
   }
 
   void onStarted(LoadAttempt<K, V> started, @Nullable FillLease lease) {
@@ -280,28 +283,29 @@ final class Hedging<K, V> {
     }
     load = started;
     ownedLease = lease;
-    note = policy.loadNoteFor(loadingCall, hedges);
+    loadStatus = policy.loadStatusFor(loadingCall, hedges);
     runningSinceNanos = engine.env().nanoTime();
-    updateNote(lease, note, 0);
+    publishLoadStatus(lease, loadStatus, 0);
     waiters().forEach(this::scheduleOverdueCheck);
   }
 
-  /** Updates the {@link LoadNote} in the store if its phase or hedge count has changed. */
-  private void updateNote(@Nullable FillLease lease, LoadNote actual, long minMillis) {
-    LoadNote stored = LoadNote.decode(leaseTerms.note);
+  /** Updates the {@link LoadStatus} in the store if its phase or hedge count has changed. */
+  private void publishLoadStatus(@Nullable FillLease lease, LoadStatus actual, long minMillis) {
+    LoadStatus stored = LoadStatus.decode(leaseTerms.encodedStatus);
     if (lease != null
-        && leaseTerms.note != 0
+        && leaseTerms.encodedStatus != 0
         && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
       leaseTerms = new LeaseTerms(actual.encode(), StoredEntry.NO_EPOCH, 0);
-      noteUpdates =
-          noteUpdates.thenCompose(
-              sent -> table.writer.updateNote(flight.key(), lease, actual.encode(), minMillis));
+      statusUpdates =
+          statusUpdates.thenCompose(
+              sent ->
+                  table.writer.publishLoadStatus(flight.key(), lease, actual.encode(), minMillis));
     }
   }
 
   /** Schedules a check for the time at which this waiter considers the load overdue. */
   void scheduleOverdueCheck(Call<K, V> waiter) {
-    if (load == null || trySkipCommitWait(waiter, requireNonNull(note))) {
+    if (load == null || trySkipCommitWait(waiter, requireNonNull(loadStatus))) {
       return;
     }
     long nanos = untilOverdue(waiter);
@@ -315,7 +319,7 @@ final class Hedging<K, V> {
   }
 
   private long untilOverdue(Call<K, V> waiter) {
-    LoadNote running = requireNonNull(note);
+    LoadStatus running = requireNonNull(loadStatus);
     // With a lease, use the shortest delay of any waiter in the fleet, so that local waiters are
     // already watching the store when another process starts a hedge.
     boolean early =
@@ -354,7 +358,7 @@ final class Hedging<K, V> {
       // not stored, so that it cannot displace the running load's.
       nestedLoads++;
       overdue = true;
-      nested.forEach(this::dismiss);
+      nested.forEach(this::removeWaiter);
       policy.warnings.reportHedge(nested.get(0));
       table.loadTogether(nested);
     }
@@ -376,13 +380,13 @@ final class Hedging<K, V> {
     others.removeIf(call -> call == loading || call.hasEnded());
     for (Call<K, V> call : others) {
       call.nextAttempt.leaveLoad();
-      dismiss(call);
+      removeWaiter(call);
     }
     table.reads.startOver(others);
   }
 
-  private void dismiss(Call<K, V> call) {
-    movedWaiters.add(new FormerWaiter<>(call, callers.isCovered(call)));
+  private void removeWaiter(Call<K, V> call) {
+    formerWaiters.add(new FormerWaiter<>(call, callers.arrivedEarly(call)));
     callers.remove(call);
     callers.endWait(call, WaitEnd.ANSWERED);
   }
@@ -390,7 +394,7 @@ final class Hedging<K, V> {
   /** Returns whether anybody but the caller that runs the load would get its result. */
   boolean isAwaited(Call<K, V> loadingCall) {
     return callers.all().stream().anyMatch(call -> call != loadingCall && !call.hasEnded())
-        || movedWaiters.stream().anyMatch(each -> !each.call.hasEnded());
+        || formerWaiters.stream().anyMatch(each -> !each.call.hasEnded());
   }
 
   /**
@@ -400,8 +404,8 @@ final class Hedging<K, V> {
    */
   List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
-    for (FormerWaiter<K, V> each : movedWaiters) {
-      if (!each.call.chosenToLoad && (each.covered || late.test(each.call))) {
+    for (FormerWaiter<K, V> each : formerWaiters) {
+      if (!each.call.chosenToLoad && (each.arrivedEarly || late.test(each.call))) {
         waiters.add(each.call);
       }
     }
@@ -419,7 +423,7 @@ final class Hedging<K, V> {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),
           ended.loadNanos(),
-          requireNonNull(note).usualMillis(),
+          requireNonNull(loadStatus).usualMillis(),
           hedges > 0 || outcome == FillOutcome.STORED_LATE);
     }
   }
@@ -445,7 +449,7 @@ final class Hedging<K, V> {
 
   void close() {
     stop();
-    movedWaiters.clear();
+    formerWaiters.clear();
   }
 
   private void cancelTimer() {

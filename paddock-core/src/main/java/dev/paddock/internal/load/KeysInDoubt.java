@@ -24,30 +24,30 @@ import org.jspecify.annotations.Nullable;
 public final class KeysInDoubt {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final int MAX_KEYS = 1_024;
-  private static final long DOUBT_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long DOUBT_DURATION_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final EngineContext engine;
   private final String cacheName;
-  private final ConfirmLoads setting;
+  private final ConfirmLoads confirmLoads;
 
   /** When this process last noticed that each key had been deleted without Paddock. */
   private final LruMap<StoreKey, Long> deletes = new LruMap<>(MAX_KEYS);
 
-  private final AtomicBoolean anyNoticed = new AtomicBoolean();
+  private final AtomicBoolean anyDeleteNoticed = new AtomicBoolean();
   private volatile Supplier<String> suggestedSetting = () -> ".confirmLoads(ConfirmLoads.ALWAYS)";
 
   KeysInDoubt(CacheParts<?, ?> cache) {
     this.engine = cache.engine();
     this.cacheName = cache.config().name();
-    this.setting = RawValues.confirmLoads(cache.config());
+    this.confirmLoads = RawValues.confirmLoads(cache.config());
   }
 
   /** In {@code AUTO} mode, puts a key in doubt if it was deleted without Paddock. */
   void recordIfUnseenDelete(StoreKey key, Reason reason) {
-    if (setting == ConfirmLoads.AUTO
+    if (confirmLoads == ConfirmLoads.AUTO
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {
       deletes.put(key, engine.env().nanoTime());
-      if (anyNoticed.compareAndSet(false, true)) {
+      if (anyDeleteNoticed.compareAndSet(false, true)) {
         // Only INFO, because a clear during a load or an eviction by Redis looks the same.
         LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + unseenDeleteMessage());
       }
@@ -60,7 +60,7 @@ public final class KeysInDoubt {
 
   /** Returns advice about keys that are deleted without Paddock, or null if none was noticed. */
   public @Nullable String unseenDeleteMessage() {
-    if (!anyNoticed.get()) {
+    if (!anyDeleteNoticed.get()) {
       return null;
     }
     return "a key was deleted before its expiry, and Paddock did not see the delete."
@@ -75,8 +75,8 @@ public final class KeysInDoubt {
 
   boolean isInDoubt(StoreKey key) {
     Long noticed = deletes.get(key);
-    return setting == ConfirmLoads.ALWAYS
-        || (noticed != null && engine.env().nanoTime() - noticed < DOUBT_NANOS);
+    return confirmLoads == ConfirmLoads.ALWAYS
+        || (noticed != null && engine.env().nanoTime() - noticed < DOUBT_DURATION_NANOS);
   }
 
   /** Returns whether the caller's transaction may have changed the row and deleted the key. */

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseRequests<K, V> {
   private static final int MAX_RESENDS = 3;
-  private static final int MAX_EPOCHS = 3;
-  private static final int MAX_RELEASES = 2;
+  private static final int MAX_EPOCHS_PER_WAIT = 3;
+  private static final int MAX_RELEASES_PER_WAIT = 2;
 
   private final FlightTable<K, V> table;
   private final EngineContext engine;
@@ -91,9 +91,9 @@ final class LeaseRequests<K, V> {
         seen = null;
         break;
       }
-      if (call.nextAttempt.unusable() != null) {
+      if (call.nextAttempt.unusableEntry() != null) {
         mode = AcquireRequest.Mode.REPLACE_BROKEN;
-        seen = call.nextAttempt.unusable();
+        seen = call.nextAttempt.unusableEntry();
       }
     }
     String asking = owner == null ? engine.newOwner() : owner;
@@ -111,7 +111,7 @@ final class LeaseRequests<K, V> {
             degraded,
             seen,
             gateway.timeoutMillis() + queueMillis,
-            bid.note(),
+            bid.encodedStatus(),
             bid.epoch(),
             bid.seq());
     gateway.callIfAvailable(
@@ -164,7 +164,7 @@ final class LeaseRequests<K, V> {
           }
           then.accept(snapshot == null ? null : grant);
         };
-    table.cache.entries().snapshot(tags, done);
+    table.cache.entries().snapshotMarkers(tags, done);
   }
 
   /**
@@ -206,7 +206,7 @@ final class LeaseRequests<K, V> {
     if (reply.epoch() == holderEpoch
         && reply.seq() > holderSeq
         && holderLeftNanos() > 0
-        && LoadNote.decode(reply.note()).hedges() == 0) {
+        && LoadStatus.decode(reply.note()).hedges() == 0) {
       releasesSeen++;
     }
     holderSeq = reply.seq();
@@ -258,12 +258,12 @@ final class LeaseRequests<K, V> {
 
   /** Returns why the callers should load without the lease, or null if they should keep waiting. */
   @Nullable String reasonToStopWaiting(Callers<K, V> callers) {
-    if (epochsSeen > MAX_EPOCHS && callers.anyHasUsedHalfOfMaxWait()) {
+    if (epochsSeen > MAX_EPOCHS_PER_WAIT && callers.anyHasUsedHalfOfMaxWait()) {
       events.unstorable(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }
     // Adaptive waiting has its own limit, WaitPolicy.MAX_AWAITED_LOADS.
-    return releasesSeen >= MAX_RELEASES && !table.waitPolicy.isAdaptive()
+    return releasesSeen >= MAX_RELEASES_PER_WAIT && !table.waitPolicy.isAdaptive()
         ? "two loads in other processes stored nothing"
         : null;
   }

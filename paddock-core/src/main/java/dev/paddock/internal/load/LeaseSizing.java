@@ -27,7 +27,7 @@ final class LeaseSizing {
   private static final int RECENT_LOADS = 100;
 
   private static final int SAMPLE_SIZE = 50;
-  private static final double TOLERATED_FRACTION = 0.1;
+  private static final double MAX_SHORT_LEASE_FRACTION = 0.1;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
@@ -40,12 +40,12 @@ final class LeaseSizing {
   private final ShortLock lock = new ShortLock();
 
   private final long[] loadMillis = new long[RECENT_LOADS];
-  private int next;
+  private int nextIndex;
   private volatile long leaseMillis;
 
-  private int leases;
-  private int renewed;
-  private int lost;
+  private int sampledLeases;
+  private int renewedLeases;
+  private int expiredLeases;
   private boolean warned;
   private long warnedNanos;
 
@@ -80,8 +80,8 @@ final class LeaseSizing {
     long millis = nanos / 1_000_000L + 1;
     lock.lock();
     try {
-      loadMillis[next] = millis;
-      next = (next + 1) % RECENT_LOADS;
+      loadMillis[nextIndex] = millis;
+      nextIndex = (nextIndex + 1) % RECENT_LOADS;
       long slowest = 0;
       for (long each : loadMillis) {
         slowest = Math.max(slowest, each);
@@ -93,23 +93,23 @@ final class LeaseSizing {
   }
 
   /** Records whether a completed load's lease was renewed or expired, and reports if many were. */
-  void leaseEnded(StoreKey key, long lengthMillis, int renewals, boolean ranOut) {
+  void recordLeaseEnd(StoreKey key, long lengthMillis, int renewals, boolean ranOut) {
     double fraction;
     lock.lock();
     try {
-      leases++;
+      sampledLeases++;
       // Renewing an adaptive lease is normal, so only fixed leases count.
-      renewed += renewals > 0 && !adaptive ? 1 : 0;
-      lost += ranOut ? 1 : 0;
-      if (leases < SAMPLE_SIZE) {
+      renewedLeases += renewals > 0 && !adaptive ? 1 : 0;
+      expiredLeases += ranOut ? 1 : 0;
+      if (sampledLeases < SAMPLE_SIZE) {
         return;
       }
-      fraction = (double) Math.max(renewed, lost) / leases;
-      leases = 0;
-      renewed = 0;
-      lost = 0;
+      fraction = (double) Math.max(renewedLeases, expiredLeases) / sampledLeases;
+      sampledLeases = 0;
+      renewedLeases = 0;
+      expiredLeases = 0;
       long now = env.nanoTime();
-      if (fraction <= TOLERATED_FRACTION
+      if (fraction <= MAX_SHORT_LEASE_FRACTION
           || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }

@@ -86,7 +86,7 @@ final class LoadAttempt<K, V> {
   volatile boolean unregistered;
 
   /** Whether this process has changed the key since the load began. */
-  volatile boolean detached;
+  volatile boolean keyChangedLocally;
 
   /** The caller that runs the loader; null for a background load or a cache with load timeouts. */
   @Nullable Call<K, V> leader;
@@ -97,7 +97,7 @@ final class LoadAttempt<K, V> {
   @Nullable LoadPermits<K, V> permits;
 
   /** Whether the caller has found a value instead of running its method. */
-  volatile boolean avoided;
+  volatile boolean loadAvoided;
 
   private boolean inBackground;
   private @Nullable LoadRun<K, V> run;
@@ -125,7 +125,7 @@ final class LoadAttempt<K, V> {
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
     if (reason == AcquireReply.Reason.CONFIRMATION && lease != null) {
-      cache.events().confirming(key);
+      cache.events().confirmingLoadStarted(key);
     }
     cache.events().loadStarted(key, lease != null);
   }
@@ -207,13 +207,13 @@ final class LoadAttempt<K, V> {
 
   /** Encodes the value on the loader's thread, both for storing it and for copying it. */
   private void encode(LoadRun<K, V> ended) {
-    if (ended.isSkipped() && !copiesSkippedValues()) {
+    if (ended.isCachingSkipped() && !copiesSkippedValues()) {
       return;
     }
     try {
       ended.payload = cache.coder().encode(ended.value());
     } catch (RuntimeException | Error e) {
-      if (ended.isSkipped()) {
+      if (ended.isCachingSkipped()) {
         return;
       }
       cache.events().unstorable(key, "the codec could not encode a value");
@@ -270,7 +270,9 @@ final class LoadAttempt<K, V> {
     if (!endReported) {
       endReported = true;
       loadNanos = elapsedNanos();
-      cache.events().loadEnded(key, Duration.ofNanos(loadNanos), avoided ? LoadEnd.AVOIDED : end);
+      cache
+          .events()
+          .loadEnded(key, Duration.ofNanos(loadNanos), loadAvoided ? LoadEnd.AVOIDED : end);
       if ((end == LoadEnd.LOADED || end == LoadEnd.ABSENT)
           && (inBackground || requireNonNull(loadingCall).isRefreshing())) {
         cache.events().refreshed(key);
@@ -317,22 +319,22 @@ final class LoadAttempt<K, V> {
   boolean isSharedWith(Call<K, V> call) {
     boolean plain = !call.hasClaimant() && !requireNonNull(loadingCall).hasClaimant();
     return isCacheable()
-        || (plain && (cache.config().shareUncachedResults() || !run().isSkipped()));
+        || (plain && (cache.config().shareUncachedResults() || !run().isCachingSkipped()));
   }
 
   boolean isCacheable() {
-    return !run().isSkipped()
+    return !run().isCachingSkipped()
         && (run().value() != null
-            || run().ownTimeToLive() != null
+            || run().timeToLiveOverride() != null
             || !cache.config().negativeTimeToLive().isZero());
   }
 
   private EntryFactory.Ttl ttl() {
-    Duration own = run().ownTimeToLive();
+    Duration own = run().timeToLiveOverride();
     if (own == null && run().value() != null) {
       own = requireNonNull(loadingCall).options.timeToLive();
     }
-    return cache.entries().ttl(own, run().value() == null, run().ownStaleWindow());
+    return cache.entries().ttl(own, run().value() == null, run().staleWindowOverride());
   }
 
   private List<String> tags() {
@@ -346,7 +348,7 @@ final class LoadAttempt<K, V> {
   /** Returns the write for the load's result, or null if there is nothing to write. */
   @Nullable FillRequest fillRequest(FillLease held) {
     if (!isCacheable()) {
-      boolean obsolete = !run().isSkipped() || !cache.config().shareUncachedResults();
+      boolean obsolete = !run().isCachingSkipped() || !cache.config().shareUncachedResults();
       return oldEntry != null && obsolete
           ? request(held, cache.coder().encode(null), EntryFactory.EXPIRED)
           : null;
@@ -388,7 +390,7 @@ final class LoadAttempt<K, V> {
   void keepForOutage() {
     if (isCacheable()) {
       cache.local().keepForOutage(key, changeStamp.get(), result(), ttl().softMillis());
-    } else if (!run().isSkipped()) {
+    } else if (!run().isCachingSkipped()) {
       cache.local().dropLocalCopies(key);
     }
   }

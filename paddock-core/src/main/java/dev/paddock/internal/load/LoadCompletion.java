@@ -42,7 +42,7 @@ final class LoadCompletion<K, V> {
   private final Call<K, V> loadingCall;
 
   /** The callers that arrived during the load, before the fill or the lease check was sent. */
-  private final Set<Call<K, V>> awaitingProof = new HashSet<>();
+  private final Set<Call<K, V>> awaitingConfirmation = new HashSet<>();
 
   LoadCompletion(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
     this.flight = flight;
@@ -61,11 +61,11 @@ final class LoadCompletion<K, V> {
       load.keepForOutage();
     }
     boolean shared = load.isSharedWith(loadingCall);
-    boolean countsAsUnstored = !shared && parts.mode().countsForWaiters();
+    boolean countsAsUnstored = !shared && parts.mode().affectsWaitPolicy();
     if (countsAsUnstored && deferred) {
       // The put that awaited a commit was dropped, as in a rollback. Count that as a failed load.
       lease.release(UnstoredOutcome.FAILED, 0);
-      parts.answers().afterFailure(load, UnstoredOutcome.FAILED, flight.finish());
+      parts.responder().afterFailure(load, UnstoredOutcome.FAILED, flight.finish());
       return false;
     }
     if (shared) {
@@ -82,20 +82,24 @@ final class LoadCompletion<K, V> {
       return true;
     }
     parts.hedging().onLoaded(load, null);
-    if (held != null && shared && !callers.late().isEmpty() && !load.run().isSkipped()) {
+    if (held != null
+        && shared
+        && !callers.lateArrivals().isEmpty()
+        && !load.run().isCachingSkipped()) {
       confirmLeaseStillHeld(held);
     } else {
       lease.release(countsAsUnstored ? UnstoredOutcome.UNSTORED : null, 0);
-      endWithoutProof();
+      endWithoutConfirmation();
     }
     return false;
   }
 
   private void fill(FillLease held, FillRequest request) {
     if (!held.borrowed && flight.state() == FlightState.LOADING) {
-      table.leaseSizing.leaseEnded(key, held.leaseMillis(), held.renewals(), held.expiredLocally());
+      table.leaseSizing.recordLeaseEnd(
+          key, held.leaseMillis(), held.renewals(), held.expiredLocally());
     }
-    awaitProof();
+    startAwaitingConfirmation();
     table.writer.fill(
         request,
         load.markers,
@@ -122,22 +126,22 @@ final class LoadCompletion<K, V> {
 
   /** Checks that the lease is still held, which proves that the key was not invalidated. */
   private void confirmLeaseStillHeld(FillLease held) {
-    awaitProof();
+    startAwaitingConfirmation();
     table.writer.confirmAndRelease(
         key,
         held,
         owned -> parts.serial().execute(() -> answerCallers(owned && load.mayShare(null))));
   }
 
-  private void awaitProof() {
+  private void startAwaitingConfirmation() {
     lease.stopRenewing();
     if (flight.state() == FlightState.LOADING) {
       flight.startFilling();
-      awaitingProof.addAll(callers.late());
+      awaitingConfirmation.addAll(callers.lateArrivals());
     }
   }
 
-  private void endWithoutProof() {
+  private void endWithoutConfirmation() {
     if (callers.isEmpty() && flight.background() != null && flight.state() == FlightState.LOADING) {
       // Pause, or every stale hit would start another refresh whose value can't be stored.
       flight.backOff(
@@ -154,11 +158,11 @@ final class LoadCompletion<K, V> {
       return;
     }
     lease.forget();
-    List<Call<K, V>> served = new ArrayList<>(callers.covered());
+    List<Call<K, V>> served = new ArrayList<>(callers.earlyArrivals());
     List<Call<K, V>> again = new ArrayList<>();
-    for (Call<K, V> call : callers.late()) {
+    for (Call<K, V> call : callers.lateArrivals()) {
       boolean shares =
-          (proven && awaitingProof.contains(call))
+          (proven && awaitingConfirmation.contains(call))
               || load.mayShareUnconfirmed(call)
               || !load.isSharedWith(call);
       (shares ? served : again).add(call);
@@ -167,7 +171,7 @@ final class LoadCompletion<K, V> {
         parts.hedging().formerWaiters(call -> proven || load.mayShareUnconfirmed(call));
     flight.finish();
     for (Call<K, V> call : served) {
-      parts.answers().deliver(load, call);
+      parts.responder().deliver(load, call);
     }
     former.stream()
         .filter(load::isSharedWith)
@@ -176,10 +180,10 @@ final class LoadCompletion<K, V> {
       if (load.storeCondition == StoreCondition.FAILED) {
         call.nextAttempt.onStoreFailed();
       }
-      call.nextAttempt.expectMiss(load.run().isSkipped());
+      call.nextAttempt.expectMiss(load.run().isCachingSkipped());
       call.history().addLoad();
     }
-    parts.answers().startOver(again);
+    parts.responder().startOver(again);
   }
 
   /** Releases the lease of a failed load, and decides which callers fail and which retry. */
@@ -191,14 +195,15 @@ final class LoadCompletion<K, V> {
     Duration coolDown =
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
             ? Duration.ZERO
-            : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
+            : Objects.requireNonNullElse(
+                load.run().coolDownOverride(), table.cache.config().coolDown());
     Duration retryAfter =
         lease.isPresent() || load.storeCondition.isOutage() ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
     // A configured failure backoff replaces the WaitPolicy's handling of failures.
     UnstoredOutcome ending =
         coolDown.isZero()
-                && mode.countsForWaiters()
+                && mode.affectsWaitPolicy()
                 && !table.waitPolicy.sharesUncached(loadingCall)
             ? table.waitPolicy.recordFailure(loadingCall, classified, load.loadNanos())
             : null;
@@ -227,6 +232,6 @@ final class LoadCompletion<K, V> {
         waiters.add(call);
       }
     }
-    parts.answers().afterFailure(load, ending, waiters);
+    parts.responder().afterFailure(load, ending, waiters);
   }
 }

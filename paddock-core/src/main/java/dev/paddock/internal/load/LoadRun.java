@@ -202,7 +202,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return storeKey;
   }
 
-  boolean isSkipped() {
+  boolean isCachingSkipped() {
     return skipped;
   }
 
@@ -215,15 +215,15 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return unchangedValue != null;
   }
 
-  @Nullable Duration ownTimeToLive() {
+  @Nullable Duration timeToLiveOverride() {
     return timeToLive;
   }
 
-  @Nullable Duration ownStaleWindow() {
+  @Nullable Duration staleWindowOverride() {
     return serveStaleFor;
   }
 
-  @Nullable Duration ownCoolDown() {
+  @Nullable Duration coolDownOverride() {
     return coolDown;
   }
 
@@ -260,7 +260,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public void timeToLive(Duration duration) {
-    timeToLive = Limits.timeToLive(duration, "timeToLive");
+    timeToLive = Limits.checkTimeToLive(duration, "timeToLive");
   }
 
   @Override

@@ -37,18 +37,18 @@ public final class LoadWarnings {
 
   private final CacheParts<?, ?> cache;
   private final Wording wording;
-  private final RecentUnstoredLoads recent;
+  private final RecentUnstoredLoads recentUnstored;
 
   // Needs no eviction, because an application has a fixed number of methods.
   private final Map<List<Object>, Long> lastLoggedNanos = new ConcurrentHashMap<>();
 
   private volatile Supplier<String> limitSetting =
-      () -> ".loadLimit(\"source\", " + Coordinator.OVERLOAD_PERMITS + ")";
+      () -> ".loadLimit(\"source\", " + Coordinator.RECOMMENDED_LOAD_LIMIT + ")";
 
-  LoadWarnings(CacheParts<?, ?> cache, RecentUnstoredLoads recent) {
+  LoadWarnings(CacheParts<?, ?> cache, RecentUnstoredLoads recentUnstored) {
     this.cache = cache;
     this.wording = cache.wording();
-    this.recent = recent;
+    this.recentUnstored = recentUnstored;
   }
 
   void setSuggestedLimitSetting(Supplier<String> setting) {
@@ -57,11 +57,11 @@ public final class LoadWarnings {
 
   /** Reports an extra load without a warning, because it is normal for a transaction. */
   void reportExpectedLoad(Call<?, ?> call) {
-    extraLoad(call, Cause.BYPASSED);
+    emitExtraLoad(call, Cause.BYPASSED);
   }
 
   void reportHedge(Call<?, ?> call) {
-    extraLoad(call, Cause.HEDGED);
+    emitExtraLoad(call, Cause.HEDGED);
     warn(
         call,
         Kind.HEDGED,
@@ -74,9 +74,9 @@ public final class LoadWarnings {
   }
 
   void reportBypass(Call<?, ?> call) {
-    extraLoad(call, Cause.BYPASSED);
+    emitExtraLoad(call, Cause.BYPASSED);
     String what = "callers of a key run %s without waiting for other loads, because its loads ";
-    FailureTypes failure = recent.failureTypes(call.storeKey);
+    FailureTypes failure = recentUnstored.failureTypes(call.storeKey);
     if (failure == null) {
       warn(
           call,
@@ -99,7 +99,7 @@ public final class LoadWarnings {
             : "");
   }
 
-  void exceededMaxLoadTime(Call<?, ?> call) {
+  void warnMaxLoadTimeExceeded(Call<?, ?> call) {
     warn(
         call,
         Kind.MAX_LOAD_TIME,
@@ -109,7 +109,7 @@ public final class LoadWarnings {
                 + ", so other callers no longer wait for it. If it is slow but healthy, raise that limit.");
   }
 
-  void exceededMaxWait(Call<?, ?> call) {
+  void warnMaxWaitExceeded(Call<?, ?> call) {
     Duration maxWait = call.options.maxWait();
     // Zero asks for an immediate failure, and a load that exceeds maxLoadTime has its own warning.
     if (!maxWait.isZero() && maxWait.compareTo(cache.config().maxLoadTime()) < 0) {
@@ -155,7 +155,7 @@ public final class LoadWarnings {
         + limitSetting.get();
   }
 
-  private void extraLoad(Call<?, ?> call, Cause cause) {
+  private void emitExtraLoad(Call<?, ?> call, Cause cause) {
     emit(new CacheEvent.ExtraLoad(cache.config().name(), call.storeKey.toString(), cause));
   }
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class NextAttempt {
   private final boolean refresh;
   private boolean forced;
-  private @Nullable StoredEntry unusable;
+  private @Nullable StoredEntry unusableEntry;
   private boolean missExpected;
   private boolean storeFailed;
   private boolean inProcess;
@@ -29,7 +29,7 @@ public final class NextAttempt {
 
   /** Returns whether the next attempt skips the GET, because it could not answer the call. */
   public boolean skipsRead() {
-    return forced || storeFailed || unusable != null || missExpected;
+    return forced || storeFailed || unusableEntry != null || missExpected;
   }
 
   /** Returns whether the call asks for the lease however fresh the value is. */
@@ -52,12 +52,12 @@ public final class NextAttempt {
   }
 
   /** Returns the stored entry that the call could not use and its load will replace, if any. */
-  @Nullable StoredEntry unusable() {
-    return unusable;
+  @Nullable StoredEntry unusableEntry() {
+    return unusableEntry;
   }
 
-  public void replace(StoredEntry entry) {
-    unusable = entry;
+  public void markForReplacement(StoredEntry entry) {
+    unusableEntry = entry;
   }
 
   /** Sets whether the next attempt skips the GET, because the awaited load stored nothing. */

@@ -39,7 +39,7 @@ final class QueuedBypass<K, V> {
     }
     parts.lease().release();
     flight.finish();
-    parts.answers().startOver(List.of(call));
+    parts.responder().startOver(List.of(call));
     return true;
   }
 }

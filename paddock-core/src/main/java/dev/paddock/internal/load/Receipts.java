@@ -36,7 +36,7 @@ final class Receipts {
   private static final long MAX_LIFETIME_MILLIS = TimeUnit.DAYS.toMillis(30);
 
   private final EngineContext engine;
-  private final ConfirmLoads setting;
+  private final ConfirmLoads confirmLoads;
   private final KeysInDoubt keysInDoubt;
   private final long startNanos;
 
@@ -48,10 +48,10 @@ final class Receipts {
   Receipts(CacheParts<?, ?> cache, KeysInDoubt keysInDoubt) {
     this.keysInDoubt = keysInDoubt;
     this.engine = cache.engine();
-    this.setting = RawValues.confirmLoads(cache.config());
+    this.confirmLoads = RawValues.confirmLoads(cache.config());
     this.startNanos = engine.env().nanoTime();
     this.expiries =
-        new AtomicLongArray(setting == ConfirmLoads.AUTO ? MAX_UNCONTENDED_RECEIPTS : 0);
+        new AtomicLongArray(confirmLoads == ConfirmLoads.AUTO ? MAX_UNCONTENDED_RECEIPTS : 0);
   }
 
   /**
@@ -60,7 +60,7 @@ final class Receipts {
    * @param awaited whether callers in this process wait for the load
    */
   FillRequest addTo(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
-    if (setting == ConfirmLoads.NEVER
+    if (confirmLoads == ConfirmLoads.NEVER
         || fill.entry().negative()
         || KeyRange.key((byte[]) load.run().key()).isSignal()) {
       return fill;
@@ -72,7 +72,7 @@ final class Receipts {
     Receipt receipt;
     if (needsConfirmation(load)) {
       receipt = Receipt.UNCONFIRMED;
-    } else if (setting == ConfirmLoads.AUTO && (awaited || tryTakeSlot(millis))) {
+    } else if (confirmLoads == ConfirmLoads.AUTO && (awaited || tryTakeSlot(millis))) {
       receipt = Receipt.ALWAYS;
     } else {
       receipt = Receipt.IF_AWAITED;
@@ -93,7 +93,7 @@ final class Receipts {
   private long lifetimeMillis(long ttlMillis) {
     // If every load is confirmed, a receipt only has to last until the waiters have asked again.
     long longest =
-        setting == ConfirmLoads.ALWAYS
+        confirmLoads == ConfirmLoads.ALWAYS
             ? 2 * (HolderWatch.MAX_POLL_NANOS / 1_000_000L + engine.gateway().timeoutMillis())
             : MAX_LIFETIME_MILLIS;
     return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - EXPIRY_MARGIN_MILLIS);

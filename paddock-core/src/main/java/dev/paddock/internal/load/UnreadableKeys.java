@@ -47,12 +47,12 @@ public final class UnreadableKeys {
       }
 
       @Override
-      public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+      public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
         // Bypassing loads overlap, so most of their values are not stored.
         if (stored || (bypassed && loaded)) {
           onReplaced(key, loadNanos);
         }
-        delegate.ended(stored, timeToLive, loadNanos);
+        delegate.onLoadEnded(stored, timeToLive, loadNanos);
       }
     };
   }

@@ -58,19 +58,19 @@ final class WaitExceptions {
                   + fallbackAdvice(),
               retryAfter);
       case QUEUE_TIMEOUT -> {
-        String message = noPermit(key) + " within " + maxWait + "." + limitAdvice(false);
+        String message = noPermitMessage(key) + " within " + maxWait + "." + limitAdvice(false);
         yield config.loadLimit() == null
             ? new FillTimeoutException(message, retryAfter)
             : new TooManyLoadsException(message);
       }
       case QUEUE_FULL ->
           new TooManyLoadsException(
-              noPermit(key)
+              noPermitMessage(key)
                   + ", because too many loads are running and queued."
                   + limitAdvice(true));
       case LOADS_TIME_OUT ->
           new TooManyLoadsException(
-              noPermit(key)
+              noPermitMessage(key)
                   + ", because the loads that have the permits keep timing out."
                   + " Check their source, and try again later."
                   + fallbackAdvice());
@@ -119,10 +119,12 @@ final class WaitExceptions {
     if (!(config.keyFormat() instanceof RawValues)) {
       return key.toString();
     }
-    return own.startsWith(KeyRange.SIGNAL) ? own.substring(KeyRange.SIGNAL.length()) : own;
+    return own.startsWith(KeyRange.SIGNAL_PREFIX)
+        ? own.substring(KeyRange.SIGNAL_PREFIX.length())
+        : own;
   }
 
-  private String noPermit(String key) {
+  private String noPermitMessage(String key) {
     LoadLimit limit = config.loadLimit();
     return "no permit to load "
         + key

@@ -32,7 +32,7 @@ final class Breaker {
   static final int TIMEOUTS_TO_OPEN = 3;
 
   /** The average delay between probes. Jitter varies it by up to 50% either way. */
-  static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
    * Limits the probes through the application's client, because each takes a thread and perhaps a
@@ -101,7 +101,7 @@ final class Breaker {
   }
 
   /** Records a reply, which closes the circuit of the key's shard. */
-  void answered(String cache, StoreKey key) {
+  void recordReply(String cache, StoreKey key) {
     if (!failingShards.isEmpty()) {
       close(store.shardOf(key), cache, key);
     }
@@ -115,7 +115,7 @@ final class Breaker {
   }
 
   /** Records a timeout, and opens the circuit if there have been too many in a row. */
-  void timedOut(String cache, StoreKey key) {
+  void recordTimeout(String cache, StoreKey key) {
     Object id = store.shardOf(key);
     Shard shard = failingShards.computeIfAbsent(id, unknown -> new Shard());
     if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN && shard.open()) {
@@ -128,7 +128,7 @@ final class Breaker {
     return failingShards.containsKey(id);
   }
 
-  @Nullable Throwable openedBy(ClientShard id) {
+  @Nullable Throwable lastTimeoutIfOpen(ClientShard id) {
     Shard shard = failingShards.get(id);
     return shard != null && shard.isOpen() ? shard.clientTimeout : null;
   }
@@ -146,7 +146,7 @@ final class Breaker {
   }
 
   /** Records that a read through the application's client has timed out. */
-  void clientTimedOut(
+  void recordClientTimeout(
       ClientShard id,
       String cache,
       StoreKey key,
@@ -191,7 +191,7 @@ final class Breaker {
                 });
   }
 
-  void stop() {
+  void stopProbing() {
     stopped = true;
   }
 
@@ -200,7 +200,7 @@ final class Breaker {
       return;
     }
     // Jitter keeps the processes from all resuming at the same moment.
-    long delay = PROBE_NANOS / 2 + Math.floorMod(env.randomLong(), PROBE_NANOS);
+    long delay = PROBE_INTERVAL_NANOS / 2 + Math.floorMod(env.randomLong(), PROBE_INTERVAL_NANOS);
     try {
       env.schedule(() -> probe(id, shard, cache, key), delay);
     } catch (RejectedExecutionException e) {
@@ -244,7 +244,7 @@ final class Breaker {
     }
 
     @Override
-    protected void expired() {
+    protected void onExpired() {
       retry.run();
     }
   }

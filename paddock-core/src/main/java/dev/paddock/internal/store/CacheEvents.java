@@ -135,7 +135,7 @@ public final class CacheEvents {
     }
   }
 
-  public void confirming(StoreKey key) {
+  public void confirmingLoadStarted(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(
           new CacheEvent.ExtraLoad(cache, key.toString(), CacheEvent.ExtraLoad.Cause.CONFIRMING));

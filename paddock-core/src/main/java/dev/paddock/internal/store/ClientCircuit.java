@@ -28,8 +28,8 @@ public final class ClientCircuit implements Circuit {
   }
 
   @Override
-  public @Nullable Throwable openedBy() {
-    return breaker.openedBy(shard);
+  public @Nullable Throwable lastTimeoutIfOpen() {
+    return breaker.lastTimeoutIfOpen(shard);
   }
 
   @Override
@@ -43,17 +43,17 @@ public final class ClientCircuit implements Circuit {
   }
 
   @Override
-  public void answered() {
+  public void recordReply() {
     if (breaker.hasTimeouts(shard)) {
       breaker.close(shard, cache, key.get());
     }
     if (!engine.problems().isEmpty()) {
-      engine.gateway().health.answered(cache, key.get(), null);
+      engine.gateway().health.recordReply(cache, key.get(), null);
     }
   }
 
   @Override
-  public void failed(Throwable failure) {
+  public void recordFailure(Throwable failure) {
     // Report only the class, because the exception's message may contain keys and values.
     String cause = "the application's read failed with " + failure.getClass().getName();
     engine
@@ -62,8 +62,8 @@ public final class ClientCircuit implements Circuit {
   }
 
   @Override
-  public void timedOut(Throwable failure, Supplier<CompletableFuture<Boolean>> probe) {
-    failed(failure);
-    breaker.clientTimedOut(shard, cache, key.get(), failure, probe);
+  public void recordTimeout(Throwable failure, Supplier<CompletableFuture<Boolean>> probe) {
+    recordFailure(failure);
+    breaker.recordClientTimeout(shard, cache, key.get(), failure, probe);
   }
 }

@@ -44,13 +44,13 @@ import org.jspecify.annotations.Nullable;
  * open. Thread-safe.
  */
 public final class DeferredStore implements FillStore {
-  private final RetryingStoreOpener<FillStore> opening;
+  private final RetryingStoreOpener<FillStore> opener;
   private final Environment env;
   private final boolean adopted;
 
-  private DeferredStore(RetryingStoreOpener<FillStore> opening, Environment env, boolean adopted) {
+  private DeferredStore(RetryingStoreOpener<FillStore> opener, Environment env, boolean adopted) {
     this.adopted = adopted;
-    this.opening = opening;
+    this.opener = opener;
     this.env = env;
   }
 
@@ -70,37 +70,37 @@ public final class DeferredStore implements FillStore {
     } else {
       opening.openOrRetry(meanwhile);
     }
-    FillStore store = opening.opened();
+    FillStore store = opening.openedStore();
     return store == null ? new DeferredStore(opening, env, false) : store;
   }
 
-  private @Nullable FillStore opened() {
-    FillStore store = opening.opened();
+  private @Nullable FillStore openedStore() {
+    FillStore store = opener.openedStore();
     return store != null && adopted ? store.adopted() : store;
   }
 
   @Override
   public FillStore adopted() {
-    return new DeferredStore(opening, env, true);
+    return new DeferredStore(opener, env, true);
   }
 
   /** Returns true if the store opens on demand and has not been needed yet. */
   public boolean isUnused() {
-    return opening.isDeferred();
+    return opener.isDeferred();
   }
 
   public boolean isConnected() {
-    return opened() != null;
+    return openedStore() != null;
   }
 
   private <T> CompletionStage<T> withStore(Function<FillStore, CompletionStage<T>> operation) {
-    CompletableFuture<Boolean> first = opening.startIfDeferred();
+    CompletableFuture<Boolean> first = opener.startIfDeferred();
     if (!first.isDone()) {
       return first.thenCompose(ended -> withStore(operation));
     }
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null
-        ? CompletableFuture.failedFuture(opening.notOpenException())
+        ? CompletableFuture.failedFuture(opener.notOpenException())
         : operation.apply(store);
   }
 
@@ -111,7 +111,7 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public List<CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? FillStore.super.readAll(keys) : store.readAll(keys);
   }
 
@@ -182,14 +182,14 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     // The subscriber sees a failed subscription, and retries later.
     return store == null ? NoOpSubscription.INSTANCE : store.watch(space, listener);
   }
 
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? NoOpSubscription.INSTANCE : store.subscribe(key, onHint);
   }
 
@@ -216,42 +216,42 @@ public final class DeferredStore implements FillStore {
   @Override
   public @Nullable HintSubscription watchPermits(
       StoreKey key, String process, PermitListener listener) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? null : store.watchPermits(key, process, listener);
   }
 
   @Override
   public Object shardOf(StoreKey key) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? this : store.shardOf(key);
   }
 
   @Override
   public long silentNanos(StoreKey key) {
-    if (!opening.hasTried()) {
+    if (!opener.hasFirstAttemptEnded()) {
       // Keep commands from timing out while connecting, which has its own timeout.
       return 0;
     }
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? Long.MAX_VALUE : store.silentNanos(key);
   }
 
   @Override
   public long nowMillis(StoreKey key) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? env.wallMillis() : store.nowMillis(key);
   }
 
   /** Returns 0 until the store is open, so that values loaded by then miss no tag invalidation. */
   @Override
   public long earliestMillis(StoreKey key) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? 0 : store.earliestMillis(key);
   }
 
   @Override
   public void close() {
-    FillStore store = adopted ? null : opening.stopRetrying();
+    FillStore store = adopted ? null : opener.stopRetrying();
     if (store != null) {
       store.close();
     }
@@ -259,13 +259,13 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public CompletionStage<Void> probe(StoreKey key) {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? FillStore.super.probe(key) : store.probe(key);
   }
 
   @Override
   public @Nullable MarkerStore markers() {
-    FillStore store = opened();
+    FillStore store = openedStore();
     return store == null ? null : store.markers();
   }
 }

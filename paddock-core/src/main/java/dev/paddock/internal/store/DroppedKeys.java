@@ -65,7 +65,7 @@ public final class DroppedKeys {
    * Returns whether an entry may be older than a dropped invalidation of its key. The call that
    * read the entry began at {@code sinceNanos}.
    */
-  public boolean outdates(StoreKey key, StoredEntry entry, long sinceNanos) {
+  public boolean mayBeOutdated(StoreKey key, StoredEntry entry, long sinceNanos) {
     Table current = table.get();
     long droppedAt = current == null ? 0 : current.drops.get(stripe(key));
     if (current == null || droppedAt == 0) {

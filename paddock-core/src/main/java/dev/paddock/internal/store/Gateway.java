@@ -47,7 +47,7 @@ public final class Gateway {
   private final Wording wording;
   private final long timeoutMillis;
   private final Map<String, PendingInvalidations> replayQueues = new ConcurrentHashMap<>();
-  private volatile @Nullable Long failedNanos;
+  private volatile @Nullable Long lastFailureNanos;
   private volatile boolean stopped;
 
   Gateway(
@@ -83,7 +83,7 @@ public final class Gateway {
 
   /** Returns the time since a command last failed, or null if none has. */
   public @Nullable Duration sinceFailure() {
-    Long failed = failedNanos;
+    Long failed = lastFailureNanos;
     return failed == null ? null : Duration.ofNanos(env.nanoTime() - failed);
   }
 
@@ -208,7 +208,8 @@ public final class Gateway {
         .whenComplete(
             (nothing, error) -> {
               if (error != null && !stopped) {
-                health.failed(cache, "PROBE", key, asStoreException("PROBE", key, error), false);
+                health.recordFailure(
+                    cache, "PROBE", key, asStoreException("PROBE", key, error), false);
               }
             });
   }
@@ -228,14 +229,14 @@ public final class Gateway {
     return breaker.isOpen(key);
   }
 
-  public int silentShards() {
+  public int openCircuitCount() {
     return breaker.openShards();
   }
 
   /** Fails the commands in progress and closes the store. */
   public void close() {
     stopped = true;
-    breaker.stop();
+    breaker.stopProbing();
     deadlines.expireAll();
     store.close();
   }
@@ -246,8 +247,8 @@ public final class Gateway {
     private final String cache;
     private final String operation;
     private final StoreKey key;
-    private @Nullable StoreCallback<T> answer;
-    private @Nullable Consumer<T> late;
+    private @Nullable StoreCallback<T> callback;
+    private @Nullable Consumer<T> onLateReply;
     private int extraTimeouts;
     private long sentNanos;
 
@@ -255,22 +256,22 @@ public final class Gateway {
         String cache,
         String operation,
         StoreKey key,
-        StoreCallback<T> answer,
-        @Nullable Consumer<T> late) {
+        StoreCallback<T> callback,
+        @Nullable Consumer<T> onLateReply) {
       this.cache = cache;
       this.operation = operation;
       this.key = key;
-      this.answer = answer;
-      this.late = late;
+      this.callback = callback;
+      this.onLateReply = onLateReply;
     }
 
     @Override
     public void accept(@Nullable T reply, @Nullable Throwable error) {
       if (!finish()) {
         if (error == null) {
-          breaker.answered(cache, key);
+          breaker.recordReply(cache, key);
         }
-        Consumer<T> tooLate = late;
+        Consumer<T> tooLate = onLateReply;
         if (error == null && tooLate != null) {
           tooLate.accept(reply);
         }
@@ -278,8 +279,8 @@ public final class Gateway {
       }
       StoreCallback<T> to = takeCallback();
       if (error == null) {
-        breaker.answered(cache, key);
-        health.answered(cache, key, reply);
+        breaker.recordReply(cache, key);
+        health.recordReply(cache, key, reply);
         if (to != null) {
           to.accept(reply, null);
         }
@@ -301,10 +302,10 @@ public final class Gateway {
     }
 
     @Override
-    protected void expired() {
-      StoreCallback<T> to = answer;
-      answer = null;
-      breaker.timedOut(cache, key);
+    protected void onExpired() {
+      StoreCallback<T> to = callback;
+      callback = null;
+      breaker.recordTimeout(cache, key);
       fail(
           cache,
           operation,
@@ -325,9 +326,9 @@ public final class Gateway {
 
     /** Returns the callback and clears it, because this object may stay in the deadline queue. */
     private @Nullable StoreCallback<T> takeCallback() {
-      StoreCallback<T> to = answer;
-      answer = null;
-      late = null;
+      StoreCallback<T> to = callback;
+      callback = null;
+      onLateReply = null;
       return to;
     }
   }
@@ -340,9 +341,9 @@ public final class Gateway {
       StoreException error,
       boolean timedOut) {
     if (!stopped) {
-      health.failed(cache, operation, key, error, timedOut);
+      health.recordFailure(cache, operation, key, error, timedOut);
     }
-    failedNanos = env.nanoTime();
+    lastFailureNanos = env.nanoTime();
     if (events.hasListeners()) {
       events.emit(new CacheEvent.StoreFailed(cache, key.toString(), operation, error));
     }

@@ -44,7 +44,7 @@ public final class PendingInvalidations {
     return queue;
   }
 
-  public DroppedKeys dropped() {
+  public DroppedKeys droppedKeys() {
     return dropped;
   }
 

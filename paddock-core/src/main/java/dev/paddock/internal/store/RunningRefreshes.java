@@ -20,15 +20,15 @@ public final class RunningRefreshes {
     boolean isAbandoned();
   }
 
-  private static final int MAX = 8;
+  private static final int MAX_CONCURRENT_REFRESHES = 8;
 
   private final Set<Refresh> running = ConcurrentHashMap.newKeySet();
 
   public boolean hasRoom() {
-    if (running.size() >= MAX) {
+    if (running.size() >= MAX_CONCURRENT_REFRESHES) {
       running.removeIf(Refresh::isAbandoned);
     }
-    return running.size() < MAX;
+    return running.size() < MAX_CONCURRENT_REFRESHES;
   }
 
   public void add(Refresh refresh) {

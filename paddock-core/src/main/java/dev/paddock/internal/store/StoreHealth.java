@@ -24,7 +24,7 @@ final class StoreHealth {
     this.problems = problems;
   }
 
-  void failed(
+  void recordFailure(
       String cache, String operation, StoreKey key, StoreException error, boolean timedOut) {
     if (error.getCause() instanceof PendingInvalidations.ReplayFailure) {
       return;
@@ -41,7 +41,7 @@ final class StoreHealth {
     }
   }
 
-  void answered(String cache, StoreKey key, @Nullable Object reply) {
+  void recordReply(String cache, StoreKey key, @Nullable Object reply) {
     if (reply == FillOutcome.REFUSED
         || reply == PutOutcome.REFUSED
         || (reply instanceof AcquireReply acquired

@@ -80,7 +80,7 @@ final class HeldLeaseLincheckTest {
           LeaseOutcome[] outcome = new LeaseOutcome[1];
           ExtensionOutcome[] extension = new ExtensionOutcome[1];
           Interleavings.atOnce(
-              () -> lease.lose(LeaseEvent.LossReason.TAKEN),
+              () -> lease.markLost(LeaseEvent.LossReason.TAKEN),
               () -> outcome[0] = release(lease),
               () -> extension[0] = lease.extendAsync().join());
           Interleavings.check(told.get() <= 1, "told " + told + " times");
@@ -100,7 +100,7 @@ final class HeldLeaseLincheckTest {
           HeldLease lease = lease(new Store());
           AtomicInteger told = new AtomicInteger();
           Interleavings.atOnce(
-              () -> lease.lose(LeaseEvent.LossReason.TAKEN),
+              () -> lease.markLost(LeaseEvent.LossReason.TAKEN),
               () -> lease.onLost(told::incrementAndGet));
           Interleavings.check(told.get() == 1, "told " + told + " times");
         });

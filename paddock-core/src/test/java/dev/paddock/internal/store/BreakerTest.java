@@ -29,11 +29,11 @@ final class BreakerTest {
     SystemEnvironment env = SystemEnvironment.create();
     Breaker breaker = new Breaker(env, Events.ofCaches(List.of(gauge)), null, null);
     // Without probes, only the calls below change the state.
-    breaker.stop();
+    breaker.stopProbing();
     Runnable reads =
         () -> {
           for (int read = 1; read <= 40_000; read++) {
-            breaker.clientTimedOut(shard, "posts", key, timeout, CompletableFuture::new);
+            breaker.recordClientTimeout(shard, "posts", key, timeout, CompletableFuture::new);
             if (read % Breaker.TIMEOUTS_TO_OPEN == 0) {
               breaker.close(shard, "posts", key);
             }

@@ -16,16 +16,16 @@ final class ApplicationConnections extends Connections {
   static final String NAME = "the application's RedisClient";
 
   private final Pool<Connection> pool;
-  private final int commandMillis;
+  private final int commandTimeoutMillis;
   private final AtomicInteger activeReads = new AtomicInteger();
   private volatile int applicationTimeoutMillis;
-  private volatile boolean responsive = true;
+  private volatile boolean lastReadSucceeded = true;
 
   ApplicationConnections(StoreContext context, Pool<Connection> pool) {
     super(context);
     this.pool = pool;
-    this.commandMillis = context.commandMillis();
-    this.applicationTimeoutMillis = commandMillis;
+    this.commandTimeoutMillis = context.commandTimeoutMillis();
+    this.applicationTimeoutMillis = commandTimeoutMillis;
   }
 
   @Override
@@ -51,9 +51,9 @@ final class ApplicationConnections extends Connections {
   @Override
   Connection borrow(Duration wait) throws Exception {
     Connection connection = super.borrow(wait);
-    if (connection.getSoTimeout() != commandMillis) {
+    if (connection.getSoTimeout() != commandTimeoutMillis) {
       applicationTimeoutMillis = connection.getSoTimeout();
-      connection.setSoTimeout(commandMillis);
+      connection.setSoTimeout(commandTimeoutMillis);
     }
     return connection;
   }
@@ -71,12 +71,14 @@ final class ApplicationConnections extends Connections {
     activeReads.incrementAndGet();
     try {
       connection.setSoTimeout(
-          (int) Math.min(Integer.MAX_VALUE, commandMillis * (1L + progress.extraTimeouts())));
+          (int)
+              Math.min(
+                  Integer.MAX_VALUE, commandTimeoutMillis * (1L + silenceTracker.extraTimeouts())));
       Object reply = super.read(connection);
-      progress.recordProgress();
+      silenceTracker.recordProgress();
       return reply;
     } finally {
-      responsive = !connection.isBroken();
+      lastReadSucceeded = !connection.isBroken();
       activeReads.decrementAndGet();
     }
   }
@@ -87,6 +89,6 @@ final class ApplicationConnections extends Connections {
    */
   @Override
   long silentNanos() {
-    return responsive && activeReads.get() > 0 ? 0 : super.silentNanos();
+    return lastReadSucceeded && activeReads.get() > 0 ? 0 : super.silentNanos();
   }
 }

@@ -44,10 +44,10 @@ final class ClusterRoutes implements Routes {
   private final ClusterSubscriptions subscriptions;
 
   /** Subscriptions to unsharded channels, whose messages reach every node. */
-  private final ClusterSubscriptions broadcasts;
+  private final ClusterSubscriptions unshardedSubscriptions;
 
   private final ConcurrentHashMap<HostAndPort, Node> nodes = new ConcurrentHashMap<>();
-  private volatile @Nullable Node[] primaries = new Node[SLOTS];
+  private volatile @Nullable Node[] primaryBySlot = new Node[SLOTS];
 
   /** The addresses of all primaries and replicas. */
   private volatile Set<HostAndPort> knownAddresses = Set.of();
@@ -65,7 +65,7 @@ final class ClusterRoutes implements Routes {
       try (Connection connection =
           new NonReconnectingConnection(
               seed, context.withStartupTimeouts(target.config(), target.hosts().size()))) {
-        check = JedisStore.check(connection, failures);
+        check = JedisStore.checkServer(connection, failures);
         if (check.version() != null && !check.cluster()) {
           throw failures.notACluster();
         }
@@ -79,11 +79,11 @@ final class ClusterRoutes implements Routes {
     if (check == null) {
       throw failed == null ? failures.notACluster() : failed;
     }
-    this.sharded = check.isVersion7();
+    this.sharded = check.isAtLeastVersion7();
     this.topologyRefresh =
         TopologyRefresh.blocking(context.environment(), context.workers()::run, this::refreshSlots);
     this.subscriptions = new ClusterSubscriptions(context, sharded, this);
-    this.broadcasts = new ClusterSubscriptions(context, false, this);
+    this.unshardedSubscriptions = new ClusterSubscriptions(context, false, this);
   }
 
   /** Reads the slot map from the first node that answers. */
@@ -97,7 +97,7 @@ final class ClusterRoutes implements Routes {
       try (Connection connection = connect(each)) {
         readSlots(each, connection);
         subscriptions.topologyChanged();
-        broadcasts.topologyChanged();
+        unshardedSubscriptions.topologyChanged();
         return;
       } catch (JedisException | StoreException e) {
         log.log(
@@ -123,20 +123,20 @@ final class ClusterRoutes implements Routes {
     for (Object each : ranges) {
       List<?> range = (List<?>) each;
       for (int i = 2; i < range.size(); i++) {
-        HostAndPort address = address(asked, (List<?>) range.get(i));
+        HostAndPort address = parseAddress(asked, (List<?>) range.get(i));
         if (address == null) {
           continue;
         }
         members.add(address);
         if (i == 2) {
-          Node primary = node(address);
+          Node primary = getOrCreateNode(address);
           for (long slot = (Long) range.get(0); slot <= (Long) range.get(1); slot++) {
             read[(int) slot] = primary;
           }
         }
       }
     }
-    primaries = read;
+    primaryBySlot = read;
     knownAddresses = members;
     nodes.forEach(
         (address, node) -> {
@@ -147,7 +147,7 @@ final class ClusterRoutes implements Routes {
   }
 
   /** Parses an address, or returns null if it is unknown. An empty host means the queried one. */
-  private static @Nullable HostAndPort address(HostAndPort asked, List<?> node) {
+  private static @Nullable HostAndPort parseAddress(HostAndPort asked, List<?> node) {
     String host = node.get(0) instanceof byte[] name ? new String(name, UTF_8) : "";
     if (host.equals("?") || !(node.get(1) instanceof Long port)) {
       return null;
@@ -155,7 +155,7 @@ final class ClusterRoutes implements Routes {
     return new HostAndPort(host.isEmpty() ? asked.getHost() : host, port.intValue());
   }
 
-  private Node node(HostAndPort address) {
+  private Node getOrCreateNode(HostAndPort address) {
     Node node =
         nodes.computeIfAbsent(
             address,
@@ -177,12 +177,12 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public @Nullable Node primary(int slot) {
-    return primaries[slot];
+    return primaryBySlot[slot];
   }
 
   @Override
   public Node redirectTarget(Node from, String host, int port) {
-    return node(new HostAndPort(host.isEmpty() ? from.address().getHost() : host, port));
+    return getOrCreateNode(new HostAndPort(host.isEmpty() ? from.address().getHost() : host, port));
   }
 
   /** Connects for pub/sub. A failure refreshes the slot map, since it may mean a failover. */
@@ -201,7 +201,7 @@ final class ClusterRoutes implements Routes {
 
   /** Returns whether a node owns any slot in the current slot map. */
   boolean isPrimary(Node node) {
-    for (Node primary : primaries) {
+    for (Node primary : primaryBySlot) {
       if (primary == node) {
         return true;
       }
@@ -222,7 +222,7 @@ final class ClusterRoutes implements Routes {
   @Override
   public void resubscribe(Node node) {
     subscriptions.reconnect(node);
-    broadcasts.reconnect(node);
+    unshardedSubscriptions.reconnect(node);
   }
 
   @Override
@@ -231,7 +231,7 @@ final class ClusterRoutes implements Routes {
   }
 
   @Override
-  public boolean isVersion7() {
+  public boolean isAtLeastVersion7() {
     return sharded;
   }
 
@@ -242,14 +242,14 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return broadcasts.subscribe(channel, onMessage);
+    return unshardedSubscriptions.subscribe(channel, onMessage);
   }
 
   @Override
   public void close() {
     closed = true;
     subscriptions.close();
-    broadcasts.close();
+    unshardedSubscriptions.close();
     new ArrayList<>(nodes.values()).forEach(Node::close);
   }
 }

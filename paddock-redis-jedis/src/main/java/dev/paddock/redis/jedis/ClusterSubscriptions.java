@@ -21,7 +21,8 @@ final class ClusterSubscriptions {
   private final StoreContext context;
   private final boolean sharded;
   private final ClusterRoutes routes;
-  private final ConcurrentHashMap<Node, Subscriptions> shards = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Node, Subscriptions> subscriptionsByNode =
+      new ConcurrentHashMap<>();
   private final SlotSubscriptions<Node> slotSubscriptions;
   private volatile boolean closed;
 
@@ -31,7 +32,7 @@ final class ClusterSubscriptions {
             context.environment(),
             context.options().commandTimeout().toNanos(),
             routes,
-            (node, channel, listener) -> channels(node).subscribe(channel, listener));
+            (node, channel, listener) -> subscriptionsOn(node).subscribe(channel, listener));
     this.context = context;
     this.sharded = sharded;
     this.routes = routes;
@@ -43,18 +44,18 @@ final class ClusterSubscriptions {
 
   /** Moves subscriptions to the current primaries of their slots. */
   void topologyChanged() {
-    shards.forEach(
+    subscriptionsByNode.forEach(
         (node, channels) -> {
-          if (!routes.isPrimary(node) && shards.remove(node, channels)) {
+          if (!routes.isPrimary(node) && subscriptionsByNode.remove(node, channels)) {
             channels.close();
           }
         });
     slotSubscriptions.topologyChanged();
   }
 
-  private Subscriptions channels(Node node) {
+  private Subscriptions subscriptionsOn(Node node) {
     Subscriptions channels =
-        shards.computeIfAbsent(
+        subscriptionsByNode.computeIfAbsent(
             node,
             absent ->
                 context.newSubscriptions(
@@ -66,7 +67,7 @@ final class ClusterSubscriptions {
   }
 
   void reconnect(Node node) {
-    Subscriptions channels = shards.get(node);
+    Subscriptions channels = subscriptionsByNode.get(node);
     if (channels != null) {
       channels.reconnect();
     }
@@ -75,6 +76,6 @@ final class ClusterSubscriptions {
   void close() {
     closed = true;
     slotSubscriptions.close();
-    shards.values().forEach(Subscriptions::close);
+    subscriptionsByNode.values().forEach(Subscriptions::close);
   }
 }

@@ -17,14 +17,16 @@ import redis.clients.jedis.util.Pool;
 /** The pooled connections to one server: Paddock's own, or an application's. Thread-safe. */
 abstract class Connections {
   /** The number of commands that are queued for this server or await its reply in a pipeline. */
-  final AtomicInteger pending = new AtomicInteger();
+  final AtomicInteger pendingCommands = new AtomicInteger();
 
-  final SilenceTracker progress;
+  final SilenceTracker silenceTracker;
 
   Connections(StoreContext context) {
-    this.progress =
+    this.silenceTracker =
         new SilenceTracker(
-            context.environment(), context.options().commandTimeout().toNanos(), pending::get);
+            context.environment(),
+            context.options().commandTimeout().toNanos(),
+            pendingCommands::get);
   }
 
   abstract HostAndPort address();
@@ -70,6 +72,6 @@ abstract class Connections {
   void close() {}
 
   long silentNanos() {
-    return progress.silentNanos();
+    return silenceTracker.silentNanos();
   }
 }

@@ -19,7 +19,7 @@ public final class JedisLeaseStoreProvider implements LeaseStoreProvider {
 
   @Override
   public boolean accepts(String uri) {
-    return RedisUriText.hasOurScheme(uri);
+    return RedisUriText.isRedisUri(uri);
   }
 
   @Override

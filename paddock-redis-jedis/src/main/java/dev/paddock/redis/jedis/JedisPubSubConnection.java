@@ -81,7 +81,7 @@ final class JedisPubSubConnection implements PubSubConnection {
       events.opened(this);
       pingLater();
       while (!closed.get()) {
-        read();
+        readAndDispatch();
       }
     } finally {
       // Always break the connection here, so that a pool never reuses one that is still subscribed.
@@ -90,7 +90,7 @@ final class JedisPubSubConnection implements PubSubConnection {
     }
   }
 
-  private void read() {
+  private void readAndDispatch() {
     Object reply;
     try {
       reply = connection.getUnflushedObject();
@@ -109,12 +109,12 @@ final class JedisPubSubConnection implements PubSubConnection {
         events.message(channel, message);
       } else if (words.get(2) instanceof Long count) {
         subscribed = count > 0;
-        confirmed(channel, !new String(type, US_ASCII).endsWith("unsubscribe"));
+        onConfirmation(channel, !new String(type, US_ASCII).endsWith("unsubscribe"));
       }
     }
   }
 
-  private void confirmed(byte[] channel, boolean subscribe) {
+  private void onConfirmation(byte[] channel, boolean subscribe) {
     Request oldest = unanswered.peek();
     if (oldest != null
         && oldest.subscribe() == subscribe

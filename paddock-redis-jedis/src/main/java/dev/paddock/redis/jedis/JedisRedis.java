@@ -107,7 +107,7 @@ public final class JedisRedis {
       throw new IllegalArgumentException("specify at least one cluster node");
     }
     if (config.getDatabase() != 0) {
-      throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE);
+      throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE_MESSAGE);
     }
     return JedisStore.of(new Target(List.copyOf(nodes), null, true, config, config));
   }

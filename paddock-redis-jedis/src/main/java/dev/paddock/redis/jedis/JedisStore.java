@@ -124,7 +124,7 @@ public final class JedisStore implements StoreFactory {
 
   private <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
     long start = environment.nanoTime();
-    JedisTransport transport = transport(environment, options);
+    JedisTransport transport = openTransport(environment, options);
     return opener.openOrClose(
         transport,
         toString(),
@@ -133,7 +133,7 @@ public final class JedisStore implements StoreFactory {
   }
 
   /** Connects, and checks that the server is suitable for Paddock. Blocks. */
-  JedisTransport transport(Environment environment, StoreOptions options) {
+  JedisTransport openTransport(Environment environment, StoreOptions options) {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
@@ -157,7 +157,7 @@ public final class JedisStore implements StoreFactory {
             if (tokens != null) {
               tokens.start();
             }
-            Routes routes = routes(context, failures);
+            Routes routes = connectRoutes(context, failures);
             if (!connecting.complete(routes)) {
               routes.close();
             }
@@ -170,7 +170,7 @@ public final class JedisStore implements StoreFactory {
       return new JedisTransport(context, routes, tokens);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      abandon(connecting, workers, e);
+      abandonConnect(connecting, workers, e);
       throw new PaddockInterruptedException("interrupted while opening the store", e);
     } catch (ExecutionException e) {
       workers.close();
@@ -179,13 +179,13 @@ public final class JedisStore implements StoreFactory {
       }
       throw failures.explain(e.getCause() instanceof Exception cause ? cause : e);
     } catch (Exception e) {
-      abandon(connecting, workers, e);
+      abandonConnect(connecting, workers, e);
       throw failures.explain(e);
     }
   }
 
   /** Gives up on connecting, and closes the connections if the attempt succeeds anyway. */
-  private static void abandon(
+  private static void abandonConnect(
       CompletableFuture<Routes> connecting, Workers workers, Exception why) {
     if (!connecting.completeExceptionally(why)) {
       CompletionStage<Routes> connected = connecting;
@@ -200,10 +200,10 @@ public final class JedisStore implements StoreFactory {
   }
 
   /** Connects to the server, the Sentinels or the cluster. Blocks. */
-  private Routes routes(StoreContext context, OpenFailures failures) {
+  private Routes connectRoutes(StoreContext context, OpenFailures failures) {
     if (client != null) {
       try (Connection probe = client.getResource()) {
-        if (check(probe, failures).cluster()) {
+        if (checkServer(probe, failures).cluster()) {
           throw failures.unexpectedCluster(
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
@@ -211,14 +211,14 @@ public final class JedisStore implements StoreFactory {
       return new StandaloneRoutes(context, new ApplicationConnections(context, client));
     }
     Target to = requireNonNull(target);
-    if (to.primary() != null) {
+    if (to.primaryName() != null) {
       return new SentinelRoutes(context, to, failures);
     }
     if (!to.cluster()) {
       HostAndPort host = to.hosts().get(0);
       try (Connection probe =
           new NonReconnectingConnection(host, context.withStartupTimeouts(to.config(), 1))) {
-        if (!check(probe, failures).cluster()) {
+        if (!checkServer(probe, failures).cluster()) {
           return new StandaloneRoutes(
               context, new OwnConnections(context, host, to.config(), made -> {}));
         }
@@ -227,7 +227,7 @@ public final class JedisStore implements StoreFactory {
     return new ClusterRoutes(context, to, failures);
   }
 
-  static ServerCheck check(Connection connection, OpenFailures failures) {
+  static ServerCheck checkServer(Connection connection, OpenFailures failures) {
     return ServerCheck.run(
         words -> {
           connection.sendCommand(

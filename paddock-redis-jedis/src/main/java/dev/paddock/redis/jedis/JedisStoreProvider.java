@@ -19,7 +19,7 @@ public final class JedisStoreProvider implements StoreProvider {
 
   @Override
   public boolean accepts(String uri) {
-    return RedisUriText.hasOurScheme(uri);
+    return RedisUriText.isRedisUri(uri);
   }
 
   @Override

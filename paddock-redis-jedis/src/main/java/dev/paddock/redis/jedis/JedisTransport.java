@@ -30,24 +30,24 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * idle. All other commands run on worker threads.
  */
 final class JedisTransport implements RedisTransport, KeyScanner {
-  private static final long CLOSE_MILLIS = 5_000;
+  private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   private final Workers workers;
   private final Routes routes;
   private final Router<Node> router;
-  private final @Nullable AuthXManager tokens;
-  private final Consumer<Token> onRenewal = this::reauthenticate;
+  private final @Nullable AuthXManager authManager;
+  private final Consumer<Token> onTokenRenewal = this::reauthenticate;
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /** Creates a transport that owns the workers and routes, and closes them when it is closed. */
-  JedisTransport(StoreContext context, Routes routes, @Nullable AuthXManager tokens) {
+  JedisTransport(StoreContext context, Routes routes, @Nullable AuthXManager authManager) {
     this.workers = context.workers();
     this.routes = routes;
-    this.tokens = tokens;
+    this.authManager = authManager;
     this.router =
         new Router<>(context.environment(), routes, context.options().commandTimeout().toNanos());
-    if (tokens != null) {
-      tokens.addPostAuthenticationHook(onRenewal);
+    if (authManager != null) {
+      authManager.addPostAuthenticationHook(onTokenRenewal);
     }
   }
 
@@ -55,7 +55,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     for (Node node : routes.nodes()) {
       workers.run(
           () -> {
-            node.connections().reauthenticate(requireNonNull(tokens).get());
+            node.connections().reauthenticate(requireNonNull(authManager).get());
             // Replace the pub/sub connections, which cannot send AUTH under RESP2.
             routes.resubscribe(node);
           });
@@ -109,15 +109,15 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return script(Command.EVALSHA, sha1.getBytes(US_ASCII), keys, args);
+    return sendScript(Command.EVALSHA, sha1.getBytes(US_ASCII), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return script(Command.EVAL, script, keys, args);
+    return sendScript(Command.EVAL, script, keys, args);
   }
 
-  private CompletionStage<List<byte[]>> script(
+  private CompletionStage<List<byte[]>> sendScript(
       Command type, byte[] script, byte[][] keys, byte[][] args) {
     Function<Router.Mode, byte[][]> words =
         mode -> {
@@ -169,7 +169,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   @Override
   public boolean shardedChannels() {
-    return routes.isVersion7();
+    return routes.isAtLeastVersion7();
   }
 
   @Override
@@ -184,14 +184,14 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   /** Returns the number of pipelined commands that are queued, in flight or awaiting a retry. */
   int pendingCount() {
-    return routes.nodes().stream().mapToInt(Node::pending).sum() + router.backingOffCount();
+    return routes.nodes().stream().mapToInt(Node::pendingCount).sum() + router.backingOffCount();
   }
 
   @Override
   public void close() {
     if (closing.compareAndSet(false, true)) {
-      if (tokens != null) {
-        tokens.removePostAuthenticationHook(onRenewal);
+      if (authManager != null) {
+        authManager.removePostAuthenticationHook(onTokenRenewal);
       }
       router.close();
       workers.close();
@@ -202,7 +202,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       return;
     }
     try {
-      workers.awaitTermination(CLOSE_MILLIS);
+      workers.awaitTermination(CLOSE_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
       // The shutdown continues in the background.
       Thread.currentThread().interrupt();

@@ -39,9 +39,9 @@ final class Node {
    *
    * Only commands trigger a reconnect, because an unused server needs no connection.
    */
-  private static final long PROBE_MIN_NANOS = 250_000_000;
-  private static final long PROBE_SPREAD_NANOS = 250_000_000;
-  private static final long UP = Long.MIN_VALUE;
+  private static final long MIN_PROBE_DELAY_NANOS = 250_000_000;
+  private static final long PROBE_JITTER_NANOS = 250_000_000;
+  private static final long NOT_FAILING = Long.MIN_VALUE;
 
   /** The number of pipelines. A key always uses the same one, so its commands stay in order. */
   private static final int PIPELINES = 4;
@@ -55,10 +55,10 @@ final class Node {
   private final Duration timeout;
   private final List<Pipeline> pipelines = new ArrayList<>();
 
-  private final AtomicLong failingSince = new AtomicLong(UP);
+  private final AtomicLong failingSince = new AtomicLong(NOT_FAILING);
   private final AtomicBoolean probing = new AtomicBoolean();
-  private final AtomicBoolean growing = new AtomicBoolean();
-  private volatile long nextProbe;
+  private final AtomicBoolean growingPool = new AtomicBoolean();
+  private volatile long nextProbeNanos;
   private volatile String lastFailure = "";
   private volatile Object identity = new Object();
   private volatile boolean mustResubscribe;
@@ -72,7 +72,7 @@ final class Node {
     this.policy = new ConnectionPolicy(environment);
     this.timeout = context.options().commandTimeout();
     for (int i = 0; i < PIPELINES; i++) {
-      pipelines.add(new Pipeline(context, this, connections.pending));
+      pipelines.add(new Pipeline(context, this, connections.pendingCommands));
     }
   }
 
@@ -93,8 +93,8 @@ final class Node {
     return identity;
   }
 
-  int pending() {
-    return connections.pending.get();
+  int pendingCount() {
+    return connections.pendingCommands.get();
   }
 
   Pipeline pipeline(byte[] key) {
@@ -106,14 +106,14 @@ final class Node {
    * connections are busy and the pool has room, opens another in the background.
    */
   @Nullable Connection tryBorrowIdle() {
-    if (failingSince.get() != UP) {
+    if (failingSince.get() != NOT_FAILING) {
       return null;
     }
     Pool<Connection> pool = connections.pool();
     if (pool.getNumIdle() == 0) {
       int active = pool.getNumActive();
-      if (active > 0 && active != pool.getMaxTotal() && growing.compareAndSet(false, true)) {
-        workers.run(this::grow);
+      if (active > 0 && active != pool.getMaxTotal() && growingPool.compareAndSet(false, true)) {
+        workers.run(this::growPool);
       }
       return null;
     }
@@ -125,13 +125,13 @@ final class Node {
     }
   }
 
-  private void grow() {
+  private void growPool() {
     try {
       connections.pool().addObject();
-      growing.set(false);
+      growingPool.set(false);
     } catch (Exception e) {
       // The server may be at its client limit. The existing connections carry the load meanwhile.
-      workers.runLater(environment, () -> growing.set(false), timeout.toNanos());
+      workers.runLater(environment, () -> growingPool.set(false), timeout.toNanos());
     }
   }
 
@@ -142,14 +142,16 @@ final class Node {
    */
   Connection borrow() {
     long since = failingSince.get();
-    boolean probe = since != UP && !shouldKeepWaiting() && connections.pool().getNumIdle() == 0;
-    if (probe && (environment.nanoTime() - nextProbe < 0 || !probing.compareAndSet(false, true))) {
+    boolean probe =
+        since != NOT_FAILING && !shouldKeepWaiting() && connections.pool().getNumIdle() == 0;
+    if (probe
+        && (environment.nanoTime() - nextProbeNanos < 0 || !probing.compareAndSet(false, true))) {
       throw notSentException(
           "the connection is down; still reconnecting. Last error: " + lastFailure, null);
     }
     try {
       Connection connection = connections.borrow(timeout);
-      if (since != UP && failingSince.compareAndSet(since, UP)) {
+      if (since != NOT_FAILING && failingSince.compareAndSet(since, NOT_FAILING)) {
         identity = new Object();
       }
       if (mustResubscribe) {
@@ -164,13 +166,13 @@ final class Node {
         Thread.currentThread().interrupt();
       }
       long now = environment.nanoTime();
-      nextProbe =
-          now + PROBE_MIN_NANOS + Math.floorMod(environment.randomLong(), PROBE_SPREAD_NANOS);
+      nextProbeNanos =
+          now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
       String why = OpenFailures.connectFailure(e, secrets);
       lastFailure = why;
       // Retrying cannot fix a bad certificate, and would hide the cause behind a timeout.
       boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
-      failingSince.compareAndSet(UP, lasting ? now - timeout.toNanos() : now);
+      failingSince.compareAndSet(NOT_FAILING, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
       throw notSentException(why, secrets.unlessItContainsPassword(e));
     } finally {
@@ -183,14 +185,14 @@ final class Node {
   /** Returns whether the server has been unreachable or silent for less than a command timeout. */
   boolean shouldKeepWaiting() {
     long since = failingSince.get();
-    return (since == UP ? connections.silentNanos() : environment.nanoTime() - since)
+    return (since == NOT_FAILING ? connections.silentNanos() : environment.nanoTime() - since)
         < timeout.toNanos();
   }
 
   /** Replaces the connections if that may fix the error. Call it after reading all replies. */
   void onErrorReply(Connection connection, JedisDataException error) {
     if (ConnectionPolicy.requiresReconnect(String.valueOf(error.getMessage()))
-        && policy.tryReconnect()) {
+        && policy.tryAcquireReconnectPermit()) {
       connection.setBroken();
       mustResubscribe = true;
       identity = new Object();

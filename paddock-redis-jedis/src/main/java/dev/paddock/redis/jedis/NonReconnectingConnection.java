@@ -22,7 +22,7 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
  * credentials and database.
  */
 final class NonReconnectingConnection extends Connection {
-  private final SingleSocketFactory socket;
+  private final SingleSocketFactory singleSocketFactory;
   private volatile boolean retired;
 
   /** Connects and authenticates. Blocks. */
@@ -35,9 +35,10 @@ final class NonReconnectingConnection extends Connection {
     this(new SingleSocketFactory(new DefaultJedisSocketFactory(address, config), progress), config);
   }
 
-  private NonReconnectingConnection(SingleSocketFactory socket, JedisClientConfig config) {
-    super(socket, config);
-    this.socket = socket;
+  private NonReconnectingConnection(
+      SingleSocketFactory singleSocketFactory, JedisClientConfig config) {
+    super(singleSocketFactory, config);
+    this.singleSocketFactory = singleSocketFactory;
   }
 
   /** Marks the connection to be closed after its current use. */
@@ -54,7 +55,7 @@ final class NonReconnectingConnection extends Connection {
     try {
       if (connection instanceof NonReconnectingConnection own) {
         own.setBroken();
-        requireNonNull(own.socket.opened).close();
+        requireNonNull(own.singleSocketFactory.openedSocket).close();
       } else {
         // Jedis 6.0 lacks forceDisconnect, but only a later version's RedisClient gets here.
         connection.forceDisconnect();
@@ -67,24 +68,24 @@ final class NonReconnectingConnection extends Connection {
 
   private static final class SingleSocketFactory implements JedisSocketFactory {
     private final JedisSocketFactory factory;
-    private final @Nullable SilenceTracker progress;
-    private volatile @Nullable Socket opened;
+    private final @Nullable SilenceTracker silenceTracker;
+    private volatile @Nullable Socket openedSocket;
 
-    SingleSocketFactory(JedisSocketFactory factory, @Nullable SilenceTracker progress) {
+    SingleSocketFactory(JedisSocketFactory factory, @Nullable SilenceTracker silenceTracker) {
       this.factory = factory;
-      this.progress = progress;
+      this.silenceTracker = silenceTracker;
     }
 
     @Override
     public Socket createSocket() {
-      if (opened != null) {
+      if (openedSocket != null) {
         throw new JedisConnectionException("the connection was closed");
       }
       Socket made =
-          progress == null
+          silenceTracker == null
               ? factory.createSocket()
-              : new ObservedSocket(factory.createSocket(), progress);
-      opened = made;
+              : new ObservedSocket(factory.createSocket(), silenceTracker);
+      openedSocket = made;
       return made;
     }
   }

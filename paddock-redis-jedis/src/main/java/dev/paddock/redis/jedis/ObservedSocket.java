@@ -20,11 +20,11 @@ import java.net.SocketTimeoutException;
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // The delegate does its own locking.
 final class ObservedSocket extends Socket {
   private final Socket socket;
-  private final SilenceTracker progress;
+  private final SilenceTracker silenceTracker;
 
-  ObservedSocket(Socket socket, SilenceTracker progress) {
+  ObservedSocket(Socket socket, SilenceTracker silenceTracker) {
     this.socket = socket;
-    this.progress = progress;
+    this.silenceTracker = silenceTracker;
   }
 
   @Override
@@ -36,12 +36,12 @@ final class ObservedSocket extends Socket {
           try {
             int count = in.read(buffer, offset, length);
             if (count > 0) {
-              progress.recordProgress();
+              silenceTracker.recordProgress();
             }
             return count;
           } catch (SocketTimeoutException e) {
             // Check available(), because the reply may have arrived during a JVM pause.
-            if (timeouts > progress.extraTimeouts() && in.available() == 0) {
+            if (timeouts > silenceTracker.extraTimeouts() && in.available() == 0) {
               throw e;
             }
           }

@@ -23,7 +23,7 @@ import redis.clients.jedis.util.Pool;
 final class OwnConnections extends Connections {
   private final HostAndPort address;
   private final JedisClientConfig config;
-  private final Consumer<Connection> check;
+  private final Consumer<Connection> newConnectionCheck;
   private final Pool<Connection> pool;
   private final Set<NonReconnectingConnection> openConnections = ConcurrentHashMap.newKeySet();
   private final AtomicInteger credentialRenewals = new AtomicInteger();
@@ -33,11 +33,11 @@ final class OwnConnections extends Connections {
       StoreContext context,
       HostAndPort address,
       JedisClientConfig config,
-      Consumer<Connection> check) {
+      Consumer<Connection> newConnectionCheck) {
     super(context);
     this.address = address;
     this.config = context.withTimeouts(config);
-    this.check = check;
+    this.newConnectionCheck = newConnectionCheck;
     ConnectionPoolConfig limits = new ConnectionPoolConfig();
     limits.setMaxTotal(context.connectionsMax());
     limits.setMaxIdle(context.connectionsMax());
@@ -94,7 +94,7 @@ final class OwnConnections extends Connections {
     public Connection create() {
       int renewalsBefore = credentialRenewals.get();
       NonReconnectingConnection connection =
-          new NonReconnectingConnection(address, config, progress);
+          new NonReconnectingConnection(address, config, silenceTracker);
       openConnections.add(connection);
       if (credentialRenewals.get() != renewalsBefore) {
         connection.setCredentials(config.getAuthXManager().get());
@@ -103,7 +103,7 @@ final class OwnConnections extends Connections {
         if (pool.isClosed()) {
           throw new IllegalStateException("closed");
         }
-        check.accept(connection);
+        newConnectionCheck.accept(connection);
       } catch (RuntimeException e) {
         destroyObject(wrap(connection));
         throw e;

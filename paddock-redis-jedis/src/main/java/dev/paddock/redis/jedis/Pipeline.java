@@ -28,32 +28,32 @@ import redis.clients.jedis.exceptions.JedisException;
  * a burst needs neither a thread nor a round trip per command. Thread-safe.
  */
 final class Pipeline {
-  private static final int BATCH_COMMANDS = 256;
-  private static final int BATCH_BYTES = 256 * 1024;
+  private static final int MAX_BATCH_COMMANDS = 256;
+  private static final int BATCH_BYTES_THRESHOLD = 256 * 1024;
 
   /** A batch up to this size fits into the socket's buffer, so writing it cannot block. */
-  private static final int BUFFERED_BYTES = 8 * 1024;
+  private static final int SOCKET_BUFFER_BYTES = 8 * 1024;
 
   /** How often a command is resent after its connection breaks. All commands are safe to repeat. */
   private static final int MAX_RESENDS = 2;
 
-  private static final long RECONNECT_NANOS = 25_000_000;
+  private static final long RECONNECT_DELAY_NANOS = 25_000_000;
 
   private final Environment environment;
   private final Workers workers;
   private final long timeoutNanos;
   private final Node node;
-  private final AtomicInteger pending;
+  private final AtomicInteger pendingCommands;
   private final Deque<Request<?>> queue = new ConcurrentLinkedDeque<>();
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile boolean closed;
 
-  Pipeline(StoreContext context, Node node, AtomicInteger pending) {
+  Pipeline(StoreContext context, Node node, AtomicInteger pendingCommands) {
     this.environment = context.environment();
     this.workers = context.workers();
     this.timeoutNanos = context.options().commandTimeout().toNanos();
     this.node = node;
-    this.pending = pending;
+    this.pendingCommands = pendingCommands;
   }
 
   <T extends @Nullable Object> CompletionStage<T> send(
@@ -62,21 +62,21 @@ final class Pipeline {
       boolean asking,
       Function<@Nullable Object, T> decoder) {
     Request<T> request = new Request<>(command, args, asking, decoder);
-    if (pending.incrementAndGet() > ConnectionPolicy.MAX_PENDING) {
+    if (pendingCommands.incrementAndGet() > ConnectionPolicy.MAX_PENDING) {
       request.fail(
           node.notSentException(
               ConnectionPolicy.MAX_PENDING + " commands are already waiting for a reply", null));
     } else {
       if (command == Protocol.Command.MGET) {
-        node.connections().progress.allowTimeForMget(args.length, request.result);
+        node.connections().silenceTracker.allowTimeForMget(args.length, request.result);
       }
       queue.add(request);
-      resume();
+      startWorkerIfIdle();
     }
     return request.result;
   }
 
-  private void resume() {
+  private void startWorkerIfIdle() {
     if (closed
         || (!queue.isEmpty() && running.compareAndSet(false, true) && !workers.run(this::run))) {
       close();
@@ -87,10 +87,11 @@ final class Pipeline {
     boolean reconnecting = false;
     try {
       do {
-        exchange(node.borrow());
+        executeBatch(node.borrow());
       } while (!closed && !queue.isEmpty() && !workers.hasBacklog());
     } catch (StoreException noConnection) {
-      long delay = RECONNECT_NANOS + Math.floorMod(environment.randomLong(), RECONNECT_NANOS);
+      long delay =
+          RECONNECT_DELAY_NANOS + Math.floorMod(environment.randomLong(), RECONNECT_DELAY_NANOS);
       reconnecting =
           !closed && node.shouldKeepWaiting() && workers.runLater(environment, this::run, delay);
       if (!reconnecting) {
@@ -99,22 +100,22 @@ final class Pipeline {
     } finally {
       if (!reconnecting) {
         running.set(false);
-        resume();
+        startWorkerIfIdle();
       }
     }
   }
 
-  private void exchange(Connection connection) {
+  private void executeBatch(Connection connection) {
     List<Request<?>> batch = new ArrayList<>();
     List<@Nullable Object> replies = new ArrayList<>();
     try {
       write(connection, batch);
       for (Request<?> request : batch) {
-        if (request.asking) {
+        if (request.needsAsking) {
           node.connections().read(connection);
         }
         Object reply = node.connections().read(connection);
-        node.connections().progress.recordReplySize(reply);
+        node.connections().silenceTracker.recordReplySize(reply);
         replies.add(reply);
       }
       for (Object reply : replies) {
@@ -137,7 +138,7 @@ final class Pipeline {
   /** Moves requests from the queue to the batch and writes them. */
   private void write(Connection connection, List<Request<?>> batch) {
     long bytes = 0;
-    while (batch.size() < BATCH_COMMANDS && bytes < BATCH_BYTES) {
+    while (batch.size() < MAX_BATCH_COMMANDS && bytes < BATCH_BYTES_THRESHOLD) {
       Request<?> request = queue.poll();
       if (request == null) {
         break;
@@ -149,14 +150,14 @@ final class Pipeline {
     }
     // Sockets have no write timeout, so a timer aborts a large write that blocks for too long.
     Environment.Timer watchdog =
-        bytes <= BUFFERED_BYTES
+        bytes <= SOCKET_BUFFER_BYTES
             ? () -> {}
             : environment.schedule(
                 () -> NonReconnectingConnection.abort(connection),
                 ConnectionPolicy.silenceLimitNanos(timeoutNanos));
     try {
       for (Request<?> request : batch) {
-        if (request.asking) {
+        if (request.needsAsking) {
           connection.sendCommand(Protocol.Command.ASKING);
         }
         connection.sendCommand(request.command, request.args);
@@ -208,7 +209,7 @@ final class Pipeline {
     final long queuedAt = environment.nanoTime();
     final Protocol.Command command;
     final byte[][] args;
-    final boolean asking;
+    final boolean needsAsking;
     final Function<@Nullable Object, T> decoder;
     int resends;
     @Nullable StoreException unknownOutcome;
@@ -216,16 +217,16 @@ final class Pipeline {
     Request(
         Protocol.Command command,
         byte[][] args,
-        boolean asking,
+        boolean needsAsking,
         Function<@Nullable Object, T> decoder) {
       this.command = command;
       this.args = args;
-      this.asking = asking;
+      this.needsAsking = needsAsking;
       this.decoder = decoder;
     }
 
     void complete(@Nullable Object reply) {
-      pending.decrementAndGet();
+      pendingCommands.decrementAndGet();
       if (reply instanceof JedisDataException error) {
         result.completeExceptionally(new RedisReplyException(String.valueOf(error.getMessage())));
         return;
@@ -239,7 +240,7 @@ final class Pipeline {
     }
 
     void fail(StoreException failure) {
-      pending.decrementAndGet();
+      pendingCommands.decrementAndGet();
       result.completeExceptionally(unknownOutcome == null ? failure : unknownOutcome);
     }
   }

@@ -53,7 +53,7 @@ final class SentinelRoutes implements Routes {
   private final SentinelWatch watch;
 
   /** Threads for Sentinel polls and failovers, which must not queue behind cache commands. */
-  private final Workers watchers;
+  private final Workers sentinelWorkers;
 
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Node primary; // written under the lock
@@ -63,20 +63,22 @@ final class SentinelRoutes implements Routes {
   SentinelRoutes(StoreContext context, Target target, OpenFailures failures) {
     this.context = context;
     this.target = target;
-    this.watchers = new Workers(target.hosts().size() + 1);
-    JedisClientConfig config = context.withStartupTimeouts(target.sentinels(), CONNECT_STEPS);
+    this.sentinelWorkers = new Workers(target.hosts().size() + 1);
+    JedisClientConfig config = context.withStartupTimeouts(target.sentinelConfig(), CONNECT_STEPS);
     this.watch =
         new SentinelWatch(
             context.environment(),
-            requireNonNull(target.primary()),
-            target.hosts().stream().map(host -> new JedisSentinel(watchers, host, config)).toList(),
+            requireNonNull(target.primaryName()),
+            target.hosts().stream()
+                .map(host -> new JedisSentinel(sentinelWorkers, host, config))
+                .toList(),
             failures,
             context.secrets());
     try {
-      this.primary = node(findPrimary(failures));
+      this.primary = newNode(findPrimary(failures));
     } catch (RuntimeException | Error e) {
       watch.close();
-      watchers.close();
+      sentinelWorkers.close();
       throw e;
     }
     this.subscriptions =
@@ -86,7 +88,7 @@ final class SentinelRoutes implements Routes {
             () ->
                 new NonReconnectingConnection(
                     primary.address(), context.withTimeouts(target.config())));
-    watch.onPrimaryChange(host -> watchers.supply(() -> moveTo(address(host))));
+    watch.onPrimaryChange(host -> sentinelWorkers.supply(() -> switchPrimary(address(host))));
   }
 
   private HostAndPort findPrimary(OpenFailures failures) {
@@ -103,7 +105,7 @@ final class SentinelRoutes implements Routes {
         new NonReconnectingConnection(
             address, context.withStartupTimeouts(target.config(), CONNECT_STEPS))) {
       requirePrimary(probe);
-      JedisStore.check(probe, failures);
+      JedisStore.checkServer(probe, failures);
     }
     return address;
   }
@@ -112,7 +114,7 @@ final class SentinelRoutes implements Routes {
     return new HostAndPort(host.name(), host.port());
   }
 
-  private Node node(HostAndPort address) {
+  private Node newNode(HostAndPort address) {
     return new Node(
         context, new OwnConnections(context, address, target.config(), this::checkRole), this);
   }
@@ -147,13 +149,13 @@ final class SentinelRoutes implements Routes {
     }
   }
 
-  private Node moveTo(HostAndPort address) {
+  private Node switchPrimary(HostAndPort address) {
     try (Connection probe =
         new NonReconnectingConnection(address, context.withTimeouts(target.config()))) {
       requirePrimary(probe);
     }
     replicaSince.set(NEVER);
-    Node next = node(address);
+    Node next = newNode(address);
     Node former;
     lock.lock();
     try {
@@ -204,7 +206,7 @@ final class SentinelRoutes implements Routes {
       lock.unlock();
     }
     watch.close();
-    watchers.close();
+    sentinelWorkers.close();
     subscriptions.close();
     last.close();
   }

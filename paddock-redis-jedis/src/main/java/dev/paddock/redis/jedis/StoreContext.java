@@ -26,14 +26,14 @@ record StoreContext(
     StoreOptions options,
     Secrets secrets,
     int connectionsMax) {
-  private static final long CONNECT_MIN_MILLIS = 1_000;
+  private static final long MIN_CONNECT_TIMEOUT_MILLIS = 1_000;
 
   /** Returns the command timeout, which is also the socket timeout. */
-  int commandMillis() {
-    return millis(options.commandTimeout().toMillis());
+  int commandTimeoutMillis() {
+    return clampTimeout(options.commandTimeout().toMillis());
   }
 
-  private static int millis(long millis) {
+  private static int clampTimeout(long millis) {
     return (int) Math.max(1, Math.min(millis, Integer.MAX_VALUE));
   }
 
@@ -41,17 +41,18 @@ record StoreContext(
   JedisClientConfig withTimeouts(JedisClientConfig config) {
     long connect =
         Math.min(
-            options.connectTimeout().toMillis(), Math.max(CONNECT_MIN_MILLIS, commandMillis()));
+            options.connectTimeout().toMillis(),
+            Math.max(MIN_CONNECT_TIMEOUT_MILLIS, commandTimeoutMillis()));
     return DefaultJedisClientConfig.builder()
         .from(config)
-        .connectionTimeoutMillis(millis(connect))
-        .socketTimeoutMillis(commandMillis())
+        .connectionTimeoutMillis(clampTimeout(connect))
+        .socketTimeoutMillis(commandTimeoutMillis())
         .build();
   }
 
   /** Returns the config for opening the store, which splits the connect timeout among the steps. */
   JedisClientConfig withStartupTimeouts(JedisClientConfig config, int steps) {
-    int step = millis(options.connectTimeout().toMillis() / steps);
+    int step = clampTimeout(options.connectTimeout().toMillis() / steps);
     return DefaultJedisClientConfig.builder()
         .from(config)
         .connectionTimeoutMillis(step)

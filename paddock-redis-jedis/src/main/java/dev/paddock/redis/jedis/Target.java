@@ -26,17 +26,17 @@ import redis.clients.jedis.SslVerifyMode;
  * The addresses and client settings of a Redis deployment.
  *
  * @param hosts one server, the Sentinels, or seed nodes of a cluster
- * @param primary the primary's name in the Sentinels' configuration; null without Sentinels
+ * @param primaryName the primary's name in the Sentinels' configuration; null without Sentinels
  * @param cluster whether the hosts are known to be cluster nodes; a single host may still be one
  * @param config the settings for data servers; their timeouts are ignored
- * @param sentinels the settings for Sentinels
+ * @param sentinelConfig the settings for Sentinels
  */
 record Target(
     List<HostAndPort> hosts,
-    @Nullable String primary,
+    @Nullable String primaryName,
     boolean cluster,
     JedisClientConfig config,
-    JedisClientConfig sentinels) {
+    JedisClientConfig sentinelConfig) {
 
   Target {
     hosts = List.copyOf(hosts);
@@ -78,12 +78,12 @@ record Target(
   /** Collects the current passwords, so that messages can hide them. */
   Secrets secrets() {
     List<String> passwords = new ArrayList<>();
-    collect(config, passwords);
-    collect(sentinels, passwords);
+    collectPasswords(config, passwords);
+    collectPasswords(sentinelConfig, passwords);
     return Secrets.of(passwords);
   }
 
-  private static void collect(JedisClientConfig config, Collection<String> passwords) {
+  private static void collectPasswords(JedisClientConfig config, Collection<String> passwords) {
     String password = config.getPassword();
     if (password != null) {
       passwords.add(password);
@@ -109,8 +109,8 @@ record Target(
         hosts.stream()
             .map(host -> RedisUriText.address(host.getHost(), host.getPort()))
             .collect(Collectors.joining(","));
-    if (primary != null) {
-      return "Redis at " + primary + " of the Sentinels " + list;
+    if (primaryName != null) {
+      return "Redis at " + primaryName + " of the Sentinels " + list;
     }
     return (cluster ? "the Redis Cluster at " : "Redis at ") + list;
   }

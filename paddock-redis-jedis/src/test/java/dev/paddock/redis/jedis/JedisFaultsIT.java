@@ -31,26 +31,26 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   @Override
   protected JedisTransport open(StoreOptions options) {
-    return JedisRedis.connect(proxy.uri()).transport(environment, options);
+    return JedisRedis.connect(proxy.uri()).openTransport(environment, options);
   }
 
   @Override
-  protected int pending() {
+  protected int pendingCommandCount() {
     return transport.pendingCount();
   }
 
   private void beImpatient() {
-    reopen(Transports.IMPATIENT);
+    reopen(Transports.SHORT_TIMEOUT_OPTIONS);
   }
 
   @Test
   void getHere_withAnIdleConnection_isAnsweredOnTheCallingThread() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
-    server.console().command("SET", K, "v");
+    assertThat(get(transport.get(TEST_KEY))).isNull();
+    server.console().command("SET", TEST_KEY, "v");
     Thread here = Thread.currentThread();
     List<Thread> threads = new ArrayList<>();
 
-    CompletionStage<byte[]> reply = transport.getHere(K);
+    CompletionStage<byte[]> reply = transport.getHere(TEST_KEY);
 
     assertThat(reply.toCompletableFuture()).isCompleted();
     reply.thenAccept(value -> threads.add(Thread.currentThread()));
@@ -61,12 +61,12 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
 
   @Test
   void get_thatIsNotTheCallersToWaitFor_isAnsweredOnAnotherThread() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     server.pause();
     CompletableFuture<byte[]> reply;
     try {
       // Would not come back if it read here.
-      reply = transport.get(K).toCompletableFuture();
+      reply = transport.get(TEST_KEY).toCompletableFuture();
       assertThat(reply).isNotDone();
     } finally {
       server.resume();
@@ -76,9 +76,9 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
 
   @Test
   void getHere_byAThreadThatIsInterrupted_leavesTheSocketToAnother() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     Thread.currentThread().interrupt();
-    CompletionStage<byte[]> reply = transport.getHere(K);
+    CompletionStage<byte[]> reply = transport.getHere(TEST_KEY);
     assertThat(Thread.interrupted()).isTrue();
     assertThat(get(reply)).isNull();
   }
@@ -86,59 +86,59 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   @Test
   void idleConnections_thatTheServerHasClosed_failNoRead() throws Exception {
     for (int cut = 0; cut < 10; cut++) {
-      assertThat(get(transport.get(K))).isNull();
+      assertThat(get(transport.get(TEST_KEY))).isNull();
       proxy.reset();
-      assertThat(get(transport.getHere(K))).isNull();
+      assertThat(get(transport.getHere(TEST_KEY))).isNull();
     }
     assertThat(transport.pendingCount()).isZero();
   }
 
   @Test
   void lostConnection_makesAnotherNodeOfTheServer() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
-    Object node = transport.nodeOf(K);
-    assertThat(get(transport.get(K))).isNull();
-    assertThat(transport.nodeOf(K)).isEqualTo(node);
+    assertThat(get(transport.get(TEST_KEY))).isNull();
+    Object node = transport.nodeOf(TEST_KEY);
+    assertThat(get(transport.get(TEST_KEY))).isNull();
+    assertThat(transport.nodeOf(TEST_KEY)).isEqualTo(node);
     proxy.reset();
-    assertThat(get(transport.getHere(K))).isNull();
+    assertThat(get(transport.getHere(TEST_KEY))).isNull();
 
-    assertThat(transport.nodeOf(K)).isNotEqualTo(node);
+    assertThat(transport.nodeOf(TEST_KEY)).isNotEqualTo(node);
   }
 
   @Test
   void silence_failsAfterTheTimeOut_andMayHaveHappened() throws Exception {
     beImpatient();
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleDown(true);
 
-    Throwable here = failure(transport.getHere(K));
+    Throwable here = failure(transport.getHere(TEST_KEY));
     // The connection of the read is given up; this one makes its own, which is not answered either.
-    Throwable there = failure(transport.eval(INCR, KEY, NONE));
+    Throwable there = failure(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY));
 
     assertThat(here).isInstanceOf(StoreException.class).hasMessageContaining("no answer");
     assertThat(((StoreException) here).mayHaveHappened()).isTrue();
     assertThat(there).isInstanceOf(StoreException.class);
     proxy.heal();
-    until(() -> get(transport.get(K).handle((value, thrown) -> thrown == null)));
+    until(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
   }
 
   @Test
   void outage_failsCommandsUnsent_andHeals() throws Exception {
     beImpatient();
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
     try {
       until(
           () ->
-              failsUnsent(transport.get(K))
-                  && failure(transport.get(K)).toString().contains("reconnecting"));
+              failsUnsent(transport.get(TEST_KEY))
+                  && failure(transport.get(TEST_KEY)).toString().contains("reconnecting"));
       for (int i = 0; i < 2_000; i++) {
-        assertThat(failsUnsent(transport.eval(INCR, KEY, NONE))).isTrue();
+        assertThat(failsUnsent(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY))).isTrue();
       }
     } finally {
       server.restart();
     }
-    until(() -> get(transport.get(K).handle((value, thrown) -> thrown == null)));
+    until(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
     assertThat(counter()).isEqualTo("0");
     until(() -> transport.pendingCount() == 0);
   }
@@ -146,14 +146,14 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   @Test
   void close_withAServerThatHangs_endsReadsAtOnce() throws Exception {
     // The command time-out is far beyond the limit of the test.
-    reopen(new StoreOptions(Transports.LIMIT, Duration.ofMinutes(10)));
-    assertThat(get(transport.get(K))).isNull();
+    reopen(new StoreOptions(Transports.TEST_TIMEOUT, Duration.ofMinutes(10)));
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     server.pause();
     try {
-      CompletableFuture<byte[]> there = transport.get(K).toCompletableFuture();
+      CompletableFuture<byte[]> there = transport.get(TEST_KEY).toCompletableFuture();
       transport.close();
       assertThat(failure(there)).isInstanceOf(StoreException.class);
-      assertThat(failure(transport.getHere(K))).isInstanceOf(StoreException.class);
+      assertThat(failure(transport.getHere(TEST_KEY))).isInstanceOf(StoreException.class);
     } finally {
       server.resume();
     }

@@ -20,7 +20,7 @@ final class TargetTest {
         Target.parse("REDISS://us%2Fer:hun%2Fter22@h:7000/3?clientName=shop&verifyPeer=NONE");
 
     assertThat(target.hosts()).containsExactly(new HostAndPort("h", 7000));
-    assertThat(target.primary()).isNull();
+    assertThat(target.primaryName()).isNull();
     assertThat(target.cluster()).isFalse();
     assertThat(target.config().getUser()).isEqualTo("us/er");
     assertThat(target.config().getPassword()).isEqualTo("hun/ter22");
@@ -49,9 +49,9 @@ final class TargetTest {
 
     assertThat(target.hosts())
         .containsExactly(new HostAndPort("s1", 26379), new HostAndPort("s2", 26380));
-    assertThat(target.primary()).isEqualTo("mymaster");
+    assertThat(target.primaryName()).isEqualTo("mymaster");
     assertThat(target.config().getPassword()).isEqualTo("secret");
-    assertThat(target.sentinels().getPassword()).isNull();
+    assertThat(target.sentinelConfig().getPassword()).isNull();
     assertThat(target.toString()).isEqualTo("Redis at mymaster of the Sentinels s1:26379,s2:26380");
   }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackgroundConnectTransport implements RedisTransport {
   private final String address;
-  private final RetryingStoreOpener<RedisTransport> opening;
+  private final RetryingStoreOpener<RedisTransport> opener;
   private final Runnable onClosed;
   private final AtomicBoolean closing = new AtomicBoolean();
 
@@ -43,28 +43,28 @@ final class BackgroundConnectTransport implements RedisTransport {
       Supplier<? extends RedisTransport> connecting,
       Runnable onClosed) {
     this.address = address;
-    this.opening = new RetryingStoreOpener<>(environment, connecting::get, RedisTransport::close);
+    this.opener = new RetryingStoreOpener<>(environment, connecting::get, RedisTransport::close);
     this.onClosed = onClosed;
   }
 
-  void begin() {
-    opening.openQuietly();
+  void startConnecting() {
+    opener.openQuietly();
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
-    // Read hasTried() before opened(), or a connect that succeeds in between would look failed.
-    boolean tried = opening.hasTried();
-    RedisTransport connected = opening.opened();
+    // Read hasFirstAttemptEnded() before opened(), or a connect that succeeds in between would look failed.
+    boolean tried = opener.hasFirstAttemptEnded();
+    RedisTransport connected = opener.openedStore();
     if (connected != null) {
       return command.apply(connected);
     }
     if (!tried) {
-      return opening.startIfDeferred().thenCompose(ended -> send(command));
+      return opener.startIfDeferred().thenCompose(ended -> send(command));
     }
-    Throwable why = opening.failure();
+    Throwable why = opener.failure();
     return CompletableFuture.failedFuture(
         new StoreException(
-            opening.isClosed()
+            opener.isClosed()
                 ? "the connection to " + address + " is closed"
                 : "there is no connection to "
                     + address
@@ -81,7 +81,7 @@ final class BackgroundConnectTransport implements RedisTransport {
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
-    RedisTransport connected = opening.opened();
+    RedisTransport connected = opener.openedStore();
     return connected == null ? RedisTransport.super.getAll(keys) : connected.getAll(keys);
   }
 
@@ -102,25 +102,25 @@ final class BackgroundConnectTransport implements RedisTransport {
 
   @Override
   public Object nodeOf(byte[] key) {
-    RedisTransport connected = opening.opened();
+    RedisTransport connected = opener.openedStore();
     return connected == null ? this : connected.nodeOf(key);
   }
 
   @Override
   public boolean shardedChannels() {
-    RedisTransport connected = opening.opened();
+    RedisTransport connected = opener.openedStore();
     return connected != null && connected.shardedChannels();
   }
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    RedisTransport connected = opening.opened();
+    RedisTransport connected = opener.openedStore();
     return connected == null ? NoOpSubscription.INSTANCE : connected.subscribe(channel, onMessage);
   }
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    RedisTransport connected = opening.opened();
+    RedisTransport connected = opener.openedStore();
     return connected == null
         ? NoOpSubscription.INSTANCE
         : connected.subscribeToAll(channel, onMessage);
@@ -131,7 +131,7 @@ final class BackgroundConnectTransport implements RedisTransport {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
-    RedisTransport connected = opening.stopRetrying();
+    RedisTransport connected = opener.stopRetrying();
     if (connected != null) {
       connected.close();
     }

@@ -54,13 +54,13 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     void onEnded();
 
     /** Called when an error reply means that the connection should be replaced. */
-    default void onUnusable() {}
+    default void onReconnectNeeded() {}
 
     /** Called when any part of a reply arrives. */
     default void onProgress() {}
 
     /** Called when a complete reply has arrived, unless it is an error. */
-    default void received(@Nullable Object reply) {}
+    default void onReply(@Nullable Object reply) {}
 
     /** Creates the exception for a command that got no reply. */
     StoreException noReplyException(Throwable cause, boolean mayHaveHappened);
@@ -128,14 +128,14 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
       return;
     }
     if (ConnectionPolicy.requiresReconnect(error)) {
-      owner.onUnusable();
+      owner.onReconnectNeeded();
     }
     completeExceptionally(new RedisReplyException(error));
   }
 
   @Override
   public boolean complete(T value) {
-    owner.received(value);
+    owner.onReply(value);
     notifyEndedOnce();
     return super.complete(value);
   }

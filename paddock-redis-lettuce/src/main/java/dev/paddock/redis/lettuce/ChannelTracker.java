@@ -28,13 +28,14 @@ import java.util.function.Predicate;
  * before their event loop ends, or Netty logs stack traces. Thread-safe.
  */
 final class ChannelTracker {
-  private static final AttributeKey<CompletableFuture<Void>> STARTED =
+  private static final AttributeKey<CompletableFuture<Void>> CHANNEL_CREATED =
       AttributeKey.valueOf(ChannelTracker.class, "started");
   private static final long STEP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Environment environment;
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
-  private final Map<Bootstrap, CompletableFuture<Void>> starting = new ConcurrentHashMap<>();
+  private final Map<Bootstrap, CompletableFuture<Void>> attemptsWithoutChannel =
+      new ConcurrentHashMap<>();
   private final Set<EventExecutorGroup> eventLoops = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
 
@@ -43,23 +44,23 @@ final class ChannelTracker {
   }
 
   /** Registers a connection attempt that has no channel yet. Throws if the client is closing. */
-  void starting(Bootstrap bootstrap) {
+  void registerAttempt(Bootstrap bootstrap) {
     CompletableFuture<Void> started = new CompletableFuture<>();
-    starting.put(bootstrap, started);
+    attemptsWithoutChannel.put(bootstrap, started);
     // The timeout removes an attempt that fails before it gets a channel.
-    withTimeout(started).thenRun(() -> starting.remove(bootstrap));
+    withTimeout(started).thenRun(() -> attemptsWithoutChannel.remove(bootstrap));
     if (closing) {
       started.complete(null);
       throw new IllegalStateException("the store is closed");
     }
     eventLoops.add(bootstrap.config().group());
-    bootstrap.attr(STARTED, started);
+    bootstrap.attr(CHANNEL_CREATED, started);
   }
 
   void add(Channel channel) {
     channels.add(channel);
     Future<?> unused = channel.closeFuture().addListener(closed -> channels.remove(channel));
-    CompletableFuture<Void> started = channel.attr(STARTED).get();
+    CompletableFuture<Void> started = channel.attr(CHANNEL_CREATED).get();
     if (started != null) {
       started.complete(null);
     }
@@ -82,7 +83,8 @@ final class ChannelTracker {
   CompletionStage<Void> closeAll(EventExecutorGroup reconnectWorkers) {
     closing = true;
     return withTimeout(
-        CompletableFuture.allOf(starting.values().toArray(new CompletableFuture<?>[0]))
+        CompletableFuture.allOf(
+                attemptsWithoutChannel.values().toArray(new CompletableFuture<?>[0]))
             .thenCompose(done -> drain(List.of(reconnectWorkers)))
             .thenCompose(done -> drain(eventLoops))
             .thenRun(() -> close(channel -> true))

@@ -14,35 +14,35 @@ import org.jspecify.annotations.Nullable;
 /**
  * The resources and options from which an {@link OwnedClient} is built.
  *
- * @param shared the application's resources, or null if the client gets its own threads
+ * @param sharedResources the application's resources, or null if the client gets its own threads
  * @param options the base options, some of which the client overrides
  */
-record ClientTemplate(@Nullable ClientResources shared, ClientOptions options) {
-  static final ClientTemplate PLAIN = new ClientTemplate(null, ClientOptions.create());
+record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions options) {
+  static final ClientTemplate DEFAULT = new ClientTemplate(null, ClientOptions.create());
 
   /** The size of each of Lettuce's thread pools, enough for a command and a pub/sub connection. */
   private static final int THREADS = 2;
 
   /** Returns a builder of resources that can be shut down without affecting the application. */
-  ClientResources.Builder resources() {
-    if (shared == null) {
+  ClientResources.Builder resourcesBuilder() {
+    if (sharedResources == null) {
       return ClientResources.builder()
           .ioThreadPoolSize(THREADS)
           .computationThreadPoolSize(THREADS)
           .commandLatencyRecorder(CommandLatencyRecorder.disabled());
     }
     // At shutdown, Lettuce spares only the resources that were set explicitly on the builder.
-    return shared
+    return sharedResources
         .mutate()
-        .eventLoopGroupProvider(shared.eventLoopGroupProvider())
-        .eventExecutorGroup(shared.eventExecutorGroup())
-        .timer(shared.timer())
-        .addressResolverGroup(shared.addressResolverGroup())
-        .commandLatencyRecorder(shared.commandLatencyRecorder())
+        .eventLoopGroupProvider(sharedResources.eventLoopGroupProvider())
+        .eventExecutorGroup(sharedResources.eventExecutorGroup())
+        .timer(sharedResources.timer())
+        .addressResolverGroup(sharedResources.addressResolverGroup())
+        .commandLatencyRecorder(sharedResources.commandLatencyRecorder())
         .commandLatencyPublisherOptions(DefaultEventPublisherOptions.disabled());
   }
 
   NettyCustomizer customizer() {
-    return shared == null ? new NettyCustomizer() {} : shared.nettyCustomizer();
+    return sharedResources == null ? new NettyCustomizer() {} : sharedResources.nettyCustomizer();
   }
 }

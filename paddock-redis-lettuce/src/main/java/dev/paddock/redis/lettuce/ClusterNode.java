@@ -53,7 +53,7 @@ final class ClusterNode {
   private final ShortLock startLock = new ShortLock();
   private volatile boolean started;
   private final AtomicBoolean connecting = new AtomicBoolean();
-  private final AtomicLong fetchedAt = new AtomicLong();
+  private final AtomicLong connectionFetchedNanos = new AtomicLong();
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> connection;
 
   /**
@@ -143,7 +143,7 @@ final class ClusterNode {
 
   /** Checks, after a failed command, whether Lettuce has replaced the connection. */
   private void refetchIfDue() {
-    long last = fetchedAt.get();
+    long last = connectionFetchedNanos.get();
     if (!link.isClosed() && environment.nanoTime() - last >= REFETCH_INTERVAL_NANOS) {
       fetchConnection();
     }
@@ -153,8 +153,8 @@ final class ClusterNode {
     if (!connecting.compareAndSet(false, true)) {
       return;
     }
-    fetchedAt.set(environment.nanoTime());
-    Connections.start(environment, connect, this::onConnectResult);
+    connectionFetchedNanos.set(environment.nanoTime());
+    Connections.connectInBackground(environment, connect, this::onConnectResult);
   }
 
   private void onConnectResult(

@@ -35,7 +35,7 @@ final class ClusterStoreFactory implements StoreFactory {
    * How many command timeouts a handshake or a topology read may take. It is short, so that a dead
    * node does not delay the discovery of its replacement.
    */
-  private static final int NODE_TIMEOUTS = 2;
+  private static final int NODE_TIMEOUT_FACTOR = 2;
 
   private static final Duration NODE_TIMEOUT_MIN = Duration.ofSeconds(1);
 
@@ -50,7 +50,7 @@ final class ClusterStoreFactory implements StoreFactory {
    * @param seeds private copies of the seed URIs; ignored with an application's client
    */
   ClusterStoreFactory(@Nullable RedisClusterClient applicationClient, List<RedisURI> seeds) {
-    this(applicationClient, ClientTemplate.PLAIN, seeds);
+    this(applicationClient, ClientTemplate.DEFAULT, seeds);
   }
 
   ClusterStoreFactory(
@@ -62,7 +62,7 @@ final class ClusterStoreFactory implements StoreFactory {
     this.seeds = seeds;
   }
 
-  private String server() {
+  private String describeCluster() {
     return seeds.isEmpty()
         ? "the Redis Cluster of the application's client"
         : seeds.stream()
@@ -86,16 +86,16 @@ final class ClusterStoreFactory implements StoreFactory {
 
   <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
     long start = environment.nanoTime();
-    ClusterTransport transport = transport(environment, options);
+    ClusterTransport transport = openTransport(environment, options);
     return opener.openOrClose(
         transport,
-        server(),
+        describeCluster(),
         environment,
         StoreOpener.withRemainingConnectTimeout(environment, start, options));
   }
 
   /** Connects, and checks that the cluster is suitable for Paddock. Blocks. */
-  ClusterTransport transport(Environment environment, StoreOptions options) {
+  ClusterTransport openTransport(Environment environment, StoreOptions options) {
     // Check first, because starting a client clears the interrupt flag.
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
@@ -106,7 +106,7 @@ final class ClusterStoreFactory implements StoreFactory {
     int database = seeds.isEmpty() ? 0 : seeds.get(0).getDatabase();
     OpenFailures failures =
         new OpenFailures(
-            server(),
+            describeCluster(),
             database,
             !seeds.isEmpty() && seeds.get(0).isSsl(),
             secrets,
@@ -121,7 +121,7 @@ final class ClusterStoreFactory implements StoreFactory {
           new ClusterTransport(
               client,
               owned,
-              server(),
+              describeCluster(),
               database,
               secrets,
               Connections.withRetry(() -> connect(client, environment, deadline)),
@@ -138,9 +138,10 @@ final class ClusterStoreFactory implements StoreFactory {
           ServerCheck.run(
               words ->
                   requireNonNull(
-                      LettuceStoreFactory.await(transport.command(words), environment, deadline)),
+                      LettuceStoreFactory.await(
+                          transport.sendToAnyPrimary(words), environment, deadline)),
               failures);
-      transport.subscriptions().sharded(server.isVersion7());
+      transport.subscriptions().sharded(server.isAtLeastVersion7());
       return transport;
     } catch (Exception e) {
       transport.close();
@@ -149,7 +150,7 @@ final class ClusterStoreFactory implements StoreFactory {
   }
 
   private OwnedClient createClient(Environment environment, StoreOptions options) {
-    Duration node = options.commandTimeout().multipliedBy(NODE_TIMEOUTS);
+    Duration node = options.commandTimeout().multipliedBy(NODE_TIMEOUT_FACTOR);
     node = node.compareTo(NODE_TIMEOUT_MIN) < 0 ? NODE_TIMEOUT_MIN : node;
     Duration timeout =
         node.compareTo(options.connectTimeout()) < 0 ? node : options.connectTimeout();

@@ -41,10 +41,11 @@ final class ClusterSubscriptions {
   private final Secrets secrets;
   private final long confirmTimeoutNanos;
   private final RedisClusterClient client;
-  private final StatefulConnection<?, ?> commands;
+  private final StatefulConnection<?, ?> commandConnection;
   private final Topology topology;
-  private final Subscriptions broadcast;
-  private final ConcurrentHashMap<String, Subscriptions> shards = new ConcurrentHashMap<>();
+  private final Subscriptions unshardedSubscriptions;
+  private final ConcurrentHashMap<String, Subscriptions> subscriptionsByNode =
+      new ConcurrentHashMap<>();
   private final SlotSubscriptions<ClusterNode> slotSubscriptions;
   private volatile boolean sharded;
   private volatile boolean closed;
@@ -54,7 +55,7 @@ final class ClusterSubscriptions {
       Secrets secrets,
       long confirmTimeoutNanos,
       RedisClusterClient client,
-      StatefulConnection<?, ?> commands,
+      StatefulConnection<?, ?> commandConnection,
       Topology topology,
       Router.Servers<ClusterNode> servers) {
     this.slotSubscriptions =
@@ -62,14 +63,14 @@ final class ClusterSubscriptions {
             environment,
             confirmTimeoutNanos,
             servers,
-            (node, channel, listener) -> channels(node).subscribe(channel, listener));
+            (node, channel, listener) -> subscriptionsOn(node).subscribe(channel, listener));
     this.environment = environment;
     this.secrets = secrets;
     this.confirmTimeoutNanos = confirmTimeoutNanos;
     this.client = client;
-    this.commands = commands;
+    this.commandConnection = commandConnection;
     this.topology = topology;
-    this.broadcast = subscriptions("Redis Cluster", this::connectToAny);
+    this.unshardedSubscriptions = newSubscriptions("Redis Cluster", this::connectToAny);
   }
 
   /** Sets whether the servers have sharded pub/sub. Call it before the first subscription. */
@@ -83,22 +84,22 @@ final class ClusterSubscriptions {
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
     if (!sharded) {
-      return broadcast.subscribe(channel, onMessage::accept);
+      return unshardedSubscriptions.subscribe(channel, onMessage::accept);
     }
     return slotSubscriptions.subscribe(channel, onMessage);
   }
 
   /** Subscribes to an unsharded channel, whose messages reach every node. */
   HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return broadcast.subscribe(channel, onMessage::accept);
+    return unshardedSubscriptions.subscribe(channel, onMessage::accept);
   }
 
   /** Moves subscriptions to the current primaries of their slots. */
   void topologyChanged() {
-    Set<String> members = topology.names();
-    shards.forEach(
+    Set<String> members = topology.nodeAddresses();
+    subscriptionsByNode.forEach(
         (name, channels) -> {
-          if (!members.contains(name) && shards.remove(name, channels)) {
+          if (!members.contains(name) && subscriptionsByNode.remove(name, channels)) {
             channels.close();
           }
         });
@@ -107,32 +108,32 @@ final class ClusterSubscriptions {
 
   /** Returns the number of sharded subscriptions plus the number of unsharded channels in use. */
   int size() {
-    return slotSubscriptions.size() + broadcast.size();
+    return slotSubscriptions.size() + unshardedSubscriptions.size();
   }
 
   /** Returns the number of current nodes on which this store has used sharded pub/sub. */
-  int shards() {
-    return shards.size();
+  int nodeCount() {
+    return subscriptionsByNode.size();
   }
 
-  private Subscriptions channels(ClusterNode master) {
+  private Subscriptions subscriptionsOn(ClusterNode master) {
     Subscriptions channels =
-        shards.computeIfAbsent(
+        subscriptionsByNode.computeIfAbsent(
             master.name(),
-            name -> subscriptions("Redis at " + name, events -> connect(master, events)));
+            name -> newSubscriptions("Redis at " + name, events -> connect(master, events)));
     if (closed) {
       channels.close();
     }
     return channels;
   }
 
-  private Subscriptions subscriptions(String server, PubSubConnection.Connector connector) {
+  private Subscriptions newSubscriptions(String server, PubSubConnection.Connector connector) {
     return new Subscriptions(
         environment,
         confirmTimeoutNanos,
         new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
         events -> {
-          Connections.requireRunning(commands);
+          Connections.requireRunning(commandConnection);
           connector.connect(events);
         });
   }
@@ -175,8 +176,8 @@ final class ClusterSubscriptions {
     closed = true;
     List<CompletableFuture<?>> ends = new ArrayList<>();
     slotSubscriptions.close();
-    ends.add(broadcast.close().toCompletableFuture());
-    for (Subscriptions channels : shards.values()) {
+    ends.add(unshardedSubscriptions.close().toCompletableFuture());
+    for (Subscriptions channels : subscriptionsByNode.values()) {
       ends.add(channels.close().toCompletableFuture());
     }
     return CompletableFuture.allOf(ends.toArray(new CompletableFuture<?>[0]));

@@ -53,11 +53,11 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final @Nullable OwnedClient ownedClient;
   private final String address;
   private final Secrets secrets;
-  private final long commandNanos;
+  private final long commandTimeoutNanos;
   private final Topology topology;
   private final ConcurrentHashMap<String, ClusterNode> nodes = new ConcurrentHashMap<>();
   private final Router<ClusterNode> router;
-  private final AnyShardReader anyShard;
+  private final AnyShardReader anyShardReader;
   private final ConnectionPolicy policy;
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -85,13 +85,13 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     this.ownedClient = ownedClient;
     this.address = address;
     this.secrets = secrets;
-    this.commandNanos = options.commandTimeout().toNanos();
+    this.commandTimeoutNanos = options.commandTimeout().toNanos();
     this.topology = new Topology(environment, client, secrets, this::onTopologyRefreshed);
     this.subscriptions =
         new ClusterSubscriptions(
-            environment, secrets, commandNanos, client, connection, topology, this);
-    this.router = new Router<>(environment, this, commandNanos);
-    this.anyShard = new AnyShardReader(AnyShardReader.ROUTING_KEYS, environment::schedule);
+            environment, secrets, commandTimeoutNanos, client, connection, topology, this);
+    this.router = new Router<>(environment, this, commandTimeoutNanos);
+    this.anyShardReader = new AnyShardReader(AnyShardReader.ROUTING_KEYS, environment::schedule);
     this.policy = new ConnectionPolicy(environment);
     this.database = database;
   }
@@ -111,15 +111,15 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return script(CommandType.EVALSHA, () -> Call.args().add(sha1), keys, args);
+    return sendScript(CommandType.EVALSHA, () -> Call.args().add(sha1), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return script(CommandType.EVAL, () -> Call.args().add(script), keys, args);
+    return sendScript(CommandType.EVAL, () -> Call.args().add(script), keys, args);
   }
 
-  private CompletionStage<List<byte[]>> script(
+  private CompletionStage<List<byte[]>> sendScript(
       ProtocolKeyword type,
       Supplier<CommandArgs<byte[], byte[]>> command,
       byte[][] keys,
@@ -157,8 +157,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
    * Sends a command to any primary that answers. An argument that is one of {@link
    * AnyShardReader#ROUTING_KEYS} is replaced with the routing key for that primary.
    */
-  CompletionStage<List<byte[]>> command(String... words) {
-    return anyShard.send(
+  CompletionStage<List<byte[]>> sendToAnyPrimary(String... words) {
+    return anyShardReader.send(
         key -> {
           String[] own =
               Arrays.stream(words)
@@ -201,7 +201,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public @Nullable ClusterNode primary(int slot) {
-    RedisClusterNode master = topology.master(slot);
+    RedisClusterNode master = topology.primaryOf(slot);
     return master == null ? null : node(master.getUri().getHost(), master.getUri().getPort());
   }
 
@@ -221,7 +221,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   @Override
-  public boolean isVersion7() {
+  public boolean isAtLeastVersion7() {
     return subscriptions.sharded();
   }
 
@@ -252,7 +252,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   private void reauthenticate(StatefulRedisConnection<byte[], byte[]> expired) {
-    if (policy.tryReconnect()) {
+    if (policy.tryAcquireReconnectPermit()) {
       if (ownedClient != null) {
         ownedClient.reconnect();
       } else {
@@ -263,13 +263,13 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public Object nodeOf(byte[] key) {
-    RedisClusterNode master = topology.master(SlotHash.getSlot(key));
+    RedisClusterNode master = topology.primaryOf(SlotHash.getSlot(key));
     if (master == null) {
       return address;
     }
     String name = RedisUris.address(master.getUri());
     ClusterNode node = nodes.get(name);
-    return node == null ? name : node.link().node();
+    return node == null ? name : node.link().connectionId();
   }
 
   @Override
@@ -292,7 +292,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   /** Returns the number of commands that are waiting for a retry. */
-  int backingOff() {
+  int backingOffCount() {
     return router.backingOffCount();
   }
 
@@ -316,7 +316,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
                     host,
                     port,
                     secrets,
-                    commandNanos,
+                    commandTimeoutNanos,
                     () -> connect(host, port),
                     topology::refresh,
                     this::reauthenticate));
@@ -330,14 +330,14 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
    * Closes the nodes that have left, and moves queued commands and subscriptions to new primaries.
    */
   private void onTopologyRefreshed() {
-    Set<String> members = topology.names();
+    Set<String> members = topology.nodeAddresses();
     nodes.forEach(
         (name, node) -> {
           if (!members.contains(name) && nodes.remove(name, node)) {
             node.close();
           }
         });
-    Set<String> masters = topology.masters();
+    Set<String> masters = topology.primaryAddresses();
     nodes.forEach(
         (name, node) -> {
           if (!masters.contains(name)) {
@@ -370,7 +370,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     }
     // A Netty thread must not wait here, because the shutdown needs it.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
-      LettuceTransport.await(closed);
+      LettuceTransport.awaitShutdown(closed);
     }
   }
 }

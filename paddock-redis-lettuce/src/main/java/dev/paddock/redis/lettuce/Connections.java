@@ -41,7 +41,7 @@ final class Connections {
    * @param connect opens a connection; may block or throw
    * @param done called once, with the connection or the failure
    */
-  static <C> void start(
+  static <C> void connectInBackground(
       Environment environment,
       Supplier<CompletionStage<C>> connect,
       BiConsumer<@Nullable C, @Nullable Throwable> done) {

@@ -58,7 +58,7 @@ public final class LettuceClients {
    * @throws IllegalArgumentException if the URI names no host
    */
   public StoreFactory connect(RedisURI uri, ReadFrom readFrom) {
-    return primary(uri, requireNonNull(readFrom, "readFrom"));
+    return primaryFactory(uri, requireNonNull(readFrom, "readFrom"));
   }
 
   /**
@@ -69,7 +69,7 @@ public final class LettuceClients {
    *     or a database other than 0
    */
   public StoreFactory connect(Collection<RedisURI> nodes) {
-    return cluster(nodes);
+    return clusterFactory(nodes);
   }
 
   /**
@@ -79,7 +79,7 @@ public final class LettuceClients {
    * @throws IllegalArgumentException if the URI names no host
    */
   public LeaseStoreFactory leases(RedisURI uri) {
-    return primary(uri, ReadFrom.UPSTREAM).leases(0);
+    return primaryFactory(uri, ReadFrom.UPSTREAM).leases(0);
   }
 
   /**
@@ -89,14 +89,14 @@ public final class LettuceClients {
    * @throws IllegalArgumentException as {@link #connect(Collection)}
    */
   public LeaseStoreFactory leases(Collection<RedisURI> nodes) {
-    return cluster(nodes).leases(0);
+    return clusterFactory(nodes).leases(0);
   }
 
-  private LettuceStoreFactory primary(RedisURI uri, ReadFrom readFrom) {
+  private LettuceStoreFactory primaryFactory(RedisURI uri, ReadFrom readFrom) {
     return new LettuceStoreFactory(null, template, RedisUris.validatedCopy(uri), readFrom);
   }
 
-  private ClusterStoreFactory cluster(Collection<RedisURI> nodes) {
+  private ClusterStoreFactory clusterFactory(Collection<RedisURI> nodes) {
     return new ClusterStoreFactory(null, template, RedisUris.seeds(nodes));
   }
 }

@@ -20,7 +20,7 @@ public final class LettuceLeaseStoreProvider implements LeaseStoreProvider {
 
   @Override
   public boolean accepts(String uri) {
-    return RedisUriText.hasOurScheme(uri) || RedisUriText.hasRedlockScheme(uri);
+    return RedisUriText.isRedisUri(uri) || RedisUriText.hasRedlockScheme(uri);
   }
 
   @Override

@@ -54,7 +54,7 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
       Events events,
       Supplier<CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>>> connect,
       Runnable cleanUp) {
-    Connections.start(
+    Connections.connectInBackground(
         environment,
         connect,
         (connection, failure) -> {
@@ -62,12 +62,12 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
             cleanUp.run();
             events.failed(failure);
           } else {
-            new LettucePubSub(connection, sharded, events, cleanUp).begin();
+            new LettucePubSub(connection, sharded, events, cleanUp).startListening();
           }
         });
   }
 
-  private void begin() {
+  private void startListening() {
     connection.addListener((RedisPubSubAdapter<byte[], byte[]>) this);
     connection.addListener((RedisConnectionStateListener) this);
     events.opened(this);

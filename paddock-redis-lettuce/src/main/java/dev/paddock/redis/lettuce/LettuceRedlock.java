@@ -75,7 +75,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
     LeaseStoreFactory bootstrapping =
         (environment, options) -> {
           RedlockLeaseStore.bootstrap(
-              nodes(environment, options), longestLease, occasion, environment, options);
+              connectNodes(environment, options), longestLease, occasion, environment, options);
           return open(environment, options);
         };
     // Building a lock supplies an Environment, and verifies that the servers are usable.
@@ -84,7 +84,8 @@ public final class LettuceRedlock implements LeaseStoreFactory {
 
   @Override
   public LeaseStore open(Environment environment, StoreOptions options) {
-    return RedlockLeaseStore.open(nodes(environment, options), longestLease, environment, options);
+    return RedlockLeaseStore.open(
+        connectNodes(environment, options), longestLease, environment, options);
   }
 
   /**
@@ -97,15 +98,15 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   public LeaseStoreFactory toInspect() {
     return (environment, options) ->
         RedlockLeaseStore.openToInspect(
-            nodes(environment, options), longestLease, environment, options);
+            connectNodes(environment, options), longestLease, environment, options);
   }
 
   /**
    * Starts connecting to all servers. Closing the last transport shuts their shared client down.
    */
-  private List<RedlockNode> nodes(Environment environment, StoreOptions options) {
+  private List<RedlockNode> connectNodes(Environment environment, StoreOptions options) {
     OwnedClient owned =
-        new OwnedClient(ClientTemplate.PLAIN, environment, options.connectTimeout(), options);
+        new OwnedClient(ClientTemplate.DEFAULT, environment, options.connectTimeout(), options);
     RedisClient client = owned.client();
     AtomicInteger open = new AtomicInteger(uris.size());
     Runnable onClosed =
@@ -121,9 +122,9 @@ public final class LettuceRedlock implements LeaseStoreFactory {
           new BackgroundConnectTransport(
               RedisUris.address(uri),
               environment,
-              () -> connector.transport(environment, options),
+              () -> connector.openTransport(environment, options),
               onClosed);
-      transport.begin();
+      transport.startConnecting();
       nodes.add(new RedlockNode(name(uri), transport));
     }
     return nodes;

@@ -147,7 +147,7 @@ public final class LettuceServers implements AutoCloseable {
   }
 
   private OpenFailures failures(RedisURI target) {
-    return RedisUris.failures(
+    return RedisUris.openFailuresFor(
         target, RedisUris.secrets(target), new StoreOptions(timeout, timeout));
   }
 

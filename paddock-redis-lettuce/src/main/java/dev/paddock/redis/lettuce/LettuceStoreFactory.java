@@ -50,7 +50,7 @@ final class LettuceStoreFactory implements StoreFactory {
    * @param uri a private copy, because RedisURI is mutable
    */
   LettuceStoreFactory(@Nullable RedisClient applicationClient, RedisURI uri, ReadFrom readFrom) {
-    this(applicationClient, ClientTemplate.PLAIN, uri, readFrom);
+    this(applicationClient, ClientTemplate.DEFAULT, uri, readFrom);
   }
 
   LettuceStoreFactory(
@@ -82,7 +82,7 @@ final class LettuceStoreFactory implements StoreFactory {
     long start = environment.nanoTime();
     LettuceTransport transport;
     try {
-      transport = transport(environment, options);
+      transport = openTransport(environment, options);
     } catch (ClusterFound e) {
       return new ClusterStoreFactory(null, template, List.of(uri))
           .open(
@@ -98,7 +98,7 @@ final class LettuceStoreFactory implements StoreFactory {
   }
 
   /** Connects, and checks that the server is suitable for Paddock. Blocks. */
-  LettuceTransport transport(Environment environment, StoreOptions options) {
+  LettuceTransport openTransport(Environment environment, StoreOptions options) {
     // Check first, because starting a client clears the interrupt flag.
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
@@ -109,7 +109,7 @@ final class LettuceStoreFactory implements StoreFactory {
     Duration step = options.connectTimeout().dividedBy(RedisUris.hasSentinels(uri) ? 2 : 1);
     RedisURI target = RedisUris.copy(uri, step);
     Secrets secrets = RedisUris.secrets(target);
-    OpenFailures failures = RedisUris.failures(target, secrets, options);
+    OpenFailures failures = RedisUris.openFailuresFor(target, secrets, options);
     OwnedClient owned =
         applicationClient == null ? new OwnedClient(template, environment, step, options) : null;
     RedisClient client = owned == null ? applicationClient : owned.client();
@@ -150,7 +150,7 @@ final class LettuceStoreFactory implements StoreFactory {
     try {
       server =
           ServerCheck.run(
-              words -> requireNonNull(await(transport.command(words), environment, deadline)),
+              words -> requireNonNull(await(transport.sendCommand(words), environment, deadline)),
               failures);
       if (server.cluster() && applicationClient != null) {
         throw failures.unexpectedCluster(

@@ -19,7 +19,7 @@ public final class LettuceStoreProvider implements StoreProvider {
 
   @Override
   public boolean accepts(String uri) {
-    return RedisUriText.hasOurScheme(uri);
+    return RedisUriText.isRedisUri(uri);
   }
 
   @Override

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** The transport for a standalone or Sentinel-managed primary, optionally with replica reads. */
 final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks {
 
-  private static final long CLOSE_SECONDS = 5;
+  private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final Environment environment;
   private final Primary primary;
@@ -79,7 +79,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
             commandNanos,
             ConnectionPolicy.MAX_PENDING,
             call -> primary.connection().dispatch(call),
-            this::onUnusable);
+            this::reconnectIfAllowed);
     this.subscriptions =
         new Subscriptions(
             environment,
@@ -138,15 +138,15 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return script(CommandType.EVALSHA, Call.args().add(sha1), keys, args);
+    return sendScript(CommandType.EVALSHA, Call.args().add(sha1), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return script(CommandType.EVAL, Call.args().add(script), keys, args);
+    return sendScript(CommandType.EVAL, Call.args().add(script), keys, args);
   }
 
-  private CompletionStage<List<byte[]>> script(
+  private CompletionStage<List<byte[]>> sendScript(
       ProtocolKeyword type, CommandArgs<byte[], byte[]> command, byte[][] keys, byte[][] args) {
     command.add(keys.length).addKeys(keys).addValues(args);
     return link.send(new Call<>(link, type, new BulkListOutput(), command));
@@ -176,7 +176,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
             Call.args().add(replicas).add(millis)));
   }
 
-  CompletionStage<List<byte[]>> command(String... words) {
+  CompletionStage<List<byte[]>> sendCommand(String... words) {
     return link.send(Call.of(link, words));
   }
 
@@ -187,7 +187,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   @Override
   public Object nodeOf(byte[] key) {
-    return link.node();
+    return link.connectionId();
   }
 
   @Override
@@ -200,8 +200,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return subscriptions.subscribe(channel, onMessage::accept);
   }
 
-  private void onUnusable() {
-    if (policy.tryReconnect()) {
+  private void reconnectIfAllowed() {
+    if (policy.tryAcquireReconnectPermit()) {
       reconnect();
     }
   }
@@ -259,7 +259,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
     // A Netty thread must not wait here, because the shutdown needs it.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
-      await(closed);
+      awaitShutdown(closed);
     }
   }
 
@@ -269,9 +269,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   /** Waits a limited time for the shutdown to finish. */
-  static void await(CompletableFuture<?> closed) {
+  static void awaitShutdown(CompletableFuture<?> closed) {
     try {
-      closed.get(CLOSE_SECONDS, TimeUnit.SECONDS);
+      closed.get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       // The shutdown continues in the background.
       Thread.currentThread().interrupt();

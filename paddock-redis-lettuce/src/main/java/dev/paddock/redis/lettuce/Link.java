@@ -62,7 +62,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private final long graceNanos;
   private final int maxPending;
   private final Consumer<Call<?>> dispatcher;
-  private final Runnable onUnusable;
+  private final Runnable onReconnectNeeded;
 
   /**
    * Identifies the server behind one connection. After a reconnect, the same address may lead to a
@@ -70,31 +70,31 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    */
   private static final class ConnectionId {
     private final String address;
-    private final long connection;
+    private final long connectionNumber;
 
-    ConnectionId(String address, long connection) {
+    ConnectionId(String address, long connectionNumber) {
       this.address = address;
-      this.connection = connection;
+      this.connectionNumber = connectionNumber;
     }
 
     @Override
     public String toString() {
-      return address + ", connection " + connection;
+      return address + ", connection " + connectionNumber;
     }
   }
 
   private final AtomicInteger pendingCount = new AtomicInteger();
   private final ShortLock lock = new ShortLock();
   private volatile State state = State.UP;
-  private Deque<Call<?>> waiting = new ArrayDeque<>(); // guarded by lock
+  private Deque<Call<?>> backlog = new ArrayDeque<>(); // guarded by lock
   private Environment.@Nullable Timer graceTimer; // guarded by lock
   private long disconnects; // guarded by lock
   private boolean draining; // guarded by lock
   private boolean progressCheckScheduled; // guarded by lock
   private volatile boolean hasBacklog; // written under lock
-  private final SilenceTracker progress;
+  private final SilenceTracker silenceTracker;
   private volatile String lastFailure = "";
-  private volatile ConnectionId node;
+  private volatile ConnectionId connectionId;
 
   /**
    * Creates a link in the state UP.
@@ -102,7 +102,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    * @param graceNanos how long commands wait for a reconnect after the connection is lost
    * @param maxPending the maximum number of unanswered commands
    * @param dispatcher hands a command to Lettuce
-   * @param onUnusable runs when an error reply means that the connection should be replaced
+   * @param onReconnectNeeded runs when an error reply means that the connection should be replaced
    */
   Link(
       Environment environment,
@@ -111,27 +111,27 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       long graceNanos,
       int maxPending,
       Consumer<Call<?>> dispatcher,
-      Runnable onUnusable) {
+      Runnable onReconnectNeeded) {
     this.environment = environment;
     this.address = address;
     this.secrets = secrets;
     this.graceNanos = graceNanos;
     this.maxPending = maxPending;
     this.dispatcher = dispatcher;
-    this.onUnusable = onUnusable;
-    this.node = new ConnectionId(address, 1);
-    this.progress =
+    this.onReconnectNeeded = onReconnectNeeded;
+    this.connectionId = new ConnectionId(address, 1);
+    this.silenceTracker =
         new SilenceTracker(
             environment, graceNanos, () -> Math.min(pendingCount.get(), MAX_IN_FLIGHT));
   }
 
   <T> Call<T> send(Call<T> call) {
     if (call.getType() == CommandType.MGET) {
-      progress.allowTimeForMget(call.getArgs().count(), call);
+      silenceTracker.allowTimeForMget(call.getArgs().count(), call);
     }
     int pending = pendingCount.incrementAndGet();
     if (pending > maxPending) {
-      refuse(call, maxPending + " commands are already waiting for a reply");
+      failUnsent(call, maxPending + " commands are already waiting for a reply");
     } else if (state == State.UP && !hasBacklog && pending <= MAX_IN_FLIGHT) {
       dispatch(call);
     } else {
@@ -146,17 +146,17 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     try {
       now = state;
       if (now == State.RECONNECTING || now == State.UP) {
-        waiting.add(call);
+        backlog.add(call);
         hasBacklog = true;
-        resume();
+        scheduleBacklog();
       }
     } finally {
       lock.unlock();
     }
     switch (now) {
       case UP, RECONNECTING -> {}
-      case DOWN -> refuse(call, "the connection is down; still reconnecting" + lastFailure);
-      case CLOSED -> refuse(call, "the connection was closed");
+      case DOWN -> failUnsent(call, "the connection is down; still reconnecting" + lastFailure);
+      case CLOSED -> failUnsent(call, "the connection was closed");
     }
   }
 
@@ -165,11 +165,11 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    * They are sent from the timer thread, because the event loop's writes would overtake earlier
    * ones.
    */
-  private void resume() {
-    if (state != State.UP || waiting.isEmpty()) {
+  private void scheduleBacklog() {
+    if (state != State.UP || backlog.isEmpty()) {
       return;
     }
-    if (!draining && pendingCount.get() - waiting.size() <= MAX_IN_FLIGHT / 2) {
+    if (!draining && pendingCount.get() - backlog.size() <= MAX_IN_FLIGHT / 2) {
       draining = schedule(this::drain, 0) != null;
     }
     if (!progressCheckScheduled) {
@@ -182,9 +182,9 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     lock.lock();
     try {
       while (state == State.UP
-          && !waiting.isEmpty()
-          && pendingCount.get() - waiting.size() < MAX_IN_FLIGHT) {
-        batch.add(waiting.remove());
+          && !backlog.isEmpty()
+          && pendingCount.get() - backlog.size() < MAX_IN_FLIGHT) {
+        batch.add(backlog.remove());
       }
     } finally {
       lock.unlock();
@@ -193,8 +193,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     lock.lock();
     try {
       draining = false;
-      hasBacklog = !waiting.isEmpty();
-      resume();
+      hasBacklog = !backlog.isEmpty();
+      scheduleBacklog();
     } finally {
       lock.unlock();
     }
@@ -210,7 +210,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     lock.lock();
     try {
       progressCheckScheduled = false;
-      if (state != State.UP || waiting.isEmpty()) {
+      if (state != State.UP || backlog.isEmpty()) {
         return;
       }
       boolean silent = silentNanos() >= graceNanos;
@@ -224,21 +224,21 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
     // Send one command anyway: ConnectionGuard notices a dead connection only on a write.
     dispatch(stalled.remove());
-    stalled.forEach(call -> refuse(call, "the server has stopped answering"));
+    stalled.forEach(call -> failUnsent(call, "the server has stopped answering"));
   }
 
   @Override
   public void onProgress() {
-    progress.recordProgress();
+    silenceTracker.recordProgress();
   }
 
   @Override
-  public void received(@Nullable Object reply) {
-    progress.recordReplySize(reply);
+  public void onReply(@Nullable Object reply) {
+    silenceTracker.recordReplySize(reply);
   }
 
   long silentNanos() {
-    return progress.silentNanos();
+    return silenceTracker.silentNanos();
   }
 
   boolean isClosed() {
@@ -253,7 +253,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  private void refuse(Call<?> call, String why) {
+  private void failUnsent(Call<?> call, String why) {
     call.completeExceptionally(
         new StoreException("not sent to Redis at " + address + ": " + why, null, false));
   }
@@ -270,11 +270,11 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
 
   void onConnected() {
     // Lettuce reports connects one at a time, so this increment cannot race.
-    node = new ConnectionId(address, node.connection + 1);
+    connectionId = new ConnectionId(address, connectionId.connectionNumber + 1);
     lastFailure = "";
     lock.lock();
     try {
-      waiting = transitionTo(State.UP);
+      backlog = transitionTo(State.UP);
     } finally {
       lock.unlock();
     }
@@ -317,7 +317,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       lock.unlock();
     }
     for (Call<?> call : late) {
-      refuse(call, "the connection is lost, and did not come back in time");
+      failUnsent(call, "the connection is lost, and did not come back in time");
     }
   }
 
@@ -335,13 +335,13 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       lock.unlock();
     }
     for (Call<?> call : queued) {
-      refuse(call, why);
+      failUnsent(call, why);
     }
   }
 
   void close() {
     for (Call<?> call : transitionTo(State.CLOSED)) {
-      refuse(call, "the connection was closed");
+      failUnsent(call, "the connection was closed");
     }
   }
 
@@ -356,8 +356,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
         graceTimer.cancel();
         graceTimer = null;
       }
-      Deque<Call<?>> left = waiting;
-      waiting = new ArrayDeque<>();
+      Deque<Call<?>> left = backlog;
+      backlog = new ArrayDeque<>();
       return left;
     } finally {
       lock.unlock();
@@ -365,8 +365,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   /** Returns an identity that changes with each reconnect. */
-  Object node() {
-    return node;
+  Object connectionId() {
+    return connectionId;
   }
 
   boolean isUp() {
@@ -388,7 +388,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     if (hasBacklog) {
       lock.lock();
       try {
-        resume();
+        scheduleBacklog();
       } finally {
         lock.unlock();
       }
@@ -409,8 +409,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   @Override
-  public void onUnusable() {
-    onUnusable.run();
+  public void onReconnectNeeded() {
+    onReconnectNeeded.run();
   }
 
   @Override

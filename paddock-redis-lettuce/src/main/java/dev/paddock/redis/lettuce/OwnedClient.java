@@ -52,7 +52,7 @@ import java.util.concurrent.TimeUnit;
  * </ul>
  */
 final class OwnedClient implements NettyCustomizer {
-  private static final Duration TOPOLOGY_PERIOD = Duration.ofSeconds(30);
+  private static final Duration TOPOLOGY_REFRESH_PERIOD = Duration.ofSeconds(30);
   private static final Duration KEEP_ALIVE_IDLE = Duration.ofSeconds(15);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
   private static final int KEEP_ALIVE_PROBES = 3;
@@ -65,7 +65,7 @@ final class OwnedClient implements NettyCustomizer {
   private static final long SHUTDOWN_SECONDS = 2;
 
   private final Environment environment;
-  private final long silenceNanos;
+  private final long silenceLimitNanos;
   private final ChannelTracker channels;
   private final NettyCustomizer customizer;
   private final ClientResources resources;
@@ -94,11 +94,11 @@ final class OwnedClient implements NettyCustomizer {
       List<RedisURI> seeds) {
     this.environment = environment;
     channels = new ChannelTracker(environment);
-    silenceNanos = ConnectionPolicy.silenceLimitNanos(options.commandTimeout().toNanos());
+    silenceLimitNanos = ConnectionPolicy.silenceLimitNanos(options.commandTimeout().toNanos());
     customizer = template.customizer();
     resources =
         template
-            .resources()
+            .resourcesBuilder()
             .reconnectDelay(new ReconnectDelay(environment))
             .nettyCustomizer(this)
             .build();
@@ -121,7 +121,7 @@ final class OwnedClient implements NettyCustomizer {
       builder.topologyRefreshOptions(
           ClusterTopologyRefreshOptions.builder()
               .dynamicRefreshSources(refresh.useDynamicRefreshSources())
-              .enablePeriodicRefresh(TOPOLOGY_PERIOD)
+              .enablePeriodicRefresh(TOPOLOGY_REFRESH_PERIOD)
               .build());
     }
     return builder.build();
@@ -177,7 +177,7 @@ final class OwnedClient implements NettyCustomizer {
     // Close all connections to a dead server, since an idle pub/sub connection would not notice.
     channel
         .pipeline()
-        .addFirst(new ConnectionGuard(environment, silenceNanos, this::disconnectFrom));
+        .addFirst(new ConnectionGuard(environment, silenceLimitNanos, this::disconnectFrom));
     channel.pipeline().addFirst(new FlushConsolidationHandler(MAX_COMMANDS_PER_WRITE, true));
     customizer.afterChannelInitialized(channel);
   }
@@ -185,7 +185,7 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterBootstrapInitialized(Bootstrap bootstrap) {
     customizer.afterBootstrapInitialized(bootstrap);
-    channels.starting(bootstrap);
+    channels.registerAttempt(bootstrap);
   }
 
   /** Closes all connections, so that Lettuce resolves the host name again and reconnects. */

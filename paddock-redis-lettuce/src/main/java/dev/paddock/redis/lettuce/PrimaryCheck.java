@@ -31,7 +31,7 @@ final class PrimaryCheck {
   private final Environment environment;
   private final Link link;
   private final long timeoutNanos;
-  private final Supplier<CompletionStage<List<byte[]>>> role;
+  private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
   /** Incremented by each connect, disconnect and result, which invalidates earlier checks. */
   private final AtomicLong generation = new AtomicLong();
@@ -40,17 +40,17 @@ final class PrimaryCheck {
    * Creates the check.
    *
    * @param timeoutNanos the timeout for ROLE
-   * @param role sends ROLE; may throw
+   * @param sendRole sends ROLE; may throw
    */
   PrimaryCheck(
       Environment environment,
       Link link,
       long timeoutNanos,
-      Supplier<CompletionStage<List<byte[]>>> role) {
+      Supplier<CompletionStage<List<byte[]>>> sendRole) {
     this.environment = environment;
     this.link = link;
     this.timeoutNanos = timeoutNanos;
-    this.role = role;
+    this.sendRole = sendRole;
   }
 
   void onConnected() {
@@ -76,7 +76,7 @@ final class PrimaryCheck {
         environment.schedule(() -> onResult(startGeneration, false, retries), timeoutNanos);
     CompletionStage<List<byte[]>> reply;
     try {
-      reply = role.get();
+      reply = sendRole.get();
     } catch (RuntimeException e) {
       reply = CompletableFuture.failedFuture(e);
     }

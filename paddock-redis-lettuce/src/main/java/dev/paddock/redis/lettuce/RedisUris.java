@@ -30,7 +30,7 @@ final class RedisUris {
    * one URI for each server, all with the same user, password, database and parameters.
    */
   static List<RedisURI> parseRedlock(String text) {
-    return servers(RedisAddress.parseRedlock(text));
+    return uriPerHost(RedisAddress.parseRedlock(text));
   }
 
   static RedisURI parse(String text) {
@@ -39,21 +39,23 @@ final class RedisUris {
       if (address.hosts().size() > 1) {
         throw malformed("it lists several hosts where one is expected");
       }
-      return servers(address).get(0);
+      return uriPerHost(address).get(0);
     }
-    RedisURI.Builder uri = settings(address).withSentinelMasterId(address.primary());
+    RedisURI.Builder uri = builderWithSettings(address).withSentinelMasterId(address.primary());
     address.hosts().forEach(host -> uri.withSentinel(RedisURI.create(host.name(), host.port())));
     // Apply the TLS settings again, so that they cover the Sentinels too.
     return validatedCopy(applyTls(uri, address).build());
   }
 
-  private static List<RedisURI> servers(RedisAddress address) {
+  private static List<RedisURI> uriPerHost(RedisAddress address) {
     return address.hosts().stream()
-        .map(host -> settings(address).withHost(host.name()).withPort(host.port()).build())
+        .map(
+            host ->
+                builderWithSettings(address).withHost(host.name()).withPort(host.port()).build())
         .toList();
   }
 
-  private static RedisURI.Builder settings(RedisAddress address) {
+  private static RedisURI.Builder builderWithSettings(RedisAddress address) {
     LettuceVersion.requireSupported();
     RedisURI.Builder uri = applyTls(RedisURI.builder(), address).withDatabase(address.database());
     String password = address.password();
@@ -90,7 +92,7 @@ final class RedisUris {
         throw new IllegalArgumentException("the URI of a cluster node must not list Sentinels");
       }
       if (own.getDatabase() != 0) {
-        throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE);
+        throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE_MESSAGE);
       }
       RedisURI first = seeds.isEmpty() ? own : seeds.get(0);
       seeds.add(RedisURI.builder(first).withHost(own.getHost()).withPort(own.getPort()).build());
@@ -103,10 +105,10 @@ final class RedisUris {
 
   /** Reads {@code redis://user:password@host:6379,host:6379}: one URI for each host. */
   static List<RedisURI> parseAll(String text) {
-    return servers(RedisAddress.parse(text));
+    return uriPerHost(RedisAddress.parse(text));
   }
 
-  static OpenFailures failures(RedisURI uri, Secrets secrets, StoreOptions options) {
+  static OpenFailures openFailuresFor(RedisURI uri, Secrets secrets, StoreOptions options) {
     return new OpenFailures(
         "Redis at " + address(uri),
         uri.getDatabase(),
@@ -119,15 +121,15 @@ final class RedisUris {
   /** Collects the passwords of a URI and its Sentinels that are available without waiting. */
   static Secrets secrets(RedisURI uri) {
     List<String> passwords = new ArrayList<>();
-    collect(uri, passwords);
+    collectPasswords(uri, passwords);
     for (RedisURI sentinel : uri.getSentinels()) {
-      collect(sentinel, passwords);
+      collectPasswords(sentinel, passwords);
     }
     return Secrets.of(passwords);
   }
 
   @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
-  private static void collect(RedisURI uri, List<String> passwords) {
+  private static void collectPasswords(RedisURI uri, List<String> passwords) {
     RedisCredentials credentials = null;
     try {
       credentials = uri.getCredentialsProvider().resolveCredentials().toFuture().getNow(null);

@@ -19,7 +19,7 @@ final class ReplicaReads implements Call.Owner {
   static final int MAX_PENDING = 1_000;
 
   /** How long replicas are skipped after a read has timed out. */
-  private static final long PAUSE_NANOS = 1_000_000_000;
+  private static final long SKIP_AFTER_TIMEOUT_NANOS = 1_000_000_000;
 
   private final Environment environment;
   private final StatefulConnection<byte[], byte[]> connection;
@@ -45,12 +45,12 @@ final class ReplicaReads implements Call.Owner {
     this.connection = connection;
     this.link = link;
     this.timeoutNanos = timeoutNanos;
-    this.timedOutAt = environment.nanoTime() - PAUSE_NANOS;
+    this.timedOutAt = environment.nanoTime() - SKIP_AFTER_TIMEOUT_NANOS;
   }
 
   /** Sends a read. The function creates a new call for each server that is tried. */
   <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
-    if (environment.nanoTime() - timedOutAt < PAUSE_NANOS) {
+    if (environment.nanoTime() - timedOutAt < SKIP_AFTER_TIMEOUT_NANOS) {
       return link.send(command.apply(link));
     }
     if (pending.incrementAndGet() > MAX_PENDING) {

@@ -41,7 +41,7 @@ final class SentinelPrimary implements Primary {
   private final Environment environment;
   private final RedisClient client;
   private final RedisURI sentinelUri;
-  private final long commandNanos;
+  private final long commandTimeoutNanos;
   private final SentinelWatch watch;
 
   /** Serializes events, so that those of a replaced connection cannot reach the link. */
@@ -60,13 +60,13 @@ final class SentinelPrimary implements Primary {
       Environment environment,
       RedisClient client,
       RedisURI sentinelUri,
-      long commandNanos,
+      long commandTimeoutNanos,
       OpenFailures failures,
       Secrets secrets) {
     this.environment = environment;
     this.client = client;
     this.sentinelUri = sentinelUri;
-    this.commandNanos = commandNanos;
+    this.commandTimeoutNanos = commandTimeoutNanos;
     List<LettuceSentinel> sentinels = new ArrayList<>();
     for (RedisURI sentinel : sentinelUri.getSentinels()) {
       sentinels.add(new LettuceSentinel(environment, sentinel, this::connect));
@@ -89,7 +89,7 @@ final class SentinelPrimary implements Primary {
             connection -> {
               openConnections.add(connection);
               if (closed) {
-                retire(connection);
+                closeConnection(connection);
               }
               return new Fixed(uri, connection);
             });
@@ -122,7 +122,8 @@ final class SentinelPrimary implements Primary {
   @Override
   public void serve(Link link, Runnable onMoved) {
     PrimaryCheck check =
-        new PrimaryCheck(environment, link, commandNanos, () -> role(link, connection()));
+        new PrimaryCheck(
+            environment, link, commandTimeoutNanos, () -> sendRole(link, connection()));
     serial.execute(
         () -> {
           listen(connection(), check);
@@ -134,18 +135,19 @@ final class SentinelPrimary implements Primary {
             CompletableFuture.completedFuture(host)
                 .thenCompose(this::connectTo)
                 .thenCompose(next -> requirePrimary(link, next))
-                .thenAcceptAsync(next -> moveTo(next, check), serial::execute)
+                .thenAcceptAsync(next -> switchPrimary(next, check), serial::execute)
                 .thenRun(onMoved));
   }
 
-  private static Call<List<byte[]>> role(Link link, StatefulRedisConnection<byte[], byte[]> to) {
+  private static Call<List<byte[]>> sendRole(
+      Link link, StatefulRedisConnection<byte[], byte[]> to) {
     Call<List<byte[]>> call = Call.of(link.untrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }
 
   private CompletionStage<Fixed> requirePrimary(Link link, Fixed next) {
-    Call<List<byte[]>> role = role(link, next.connection());
+    Call<List<byte[]>> role = sendRole(link, next.connection());
     afterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
@@ -156,12 +158,12 @@ final class SentinelPrimary implements Primary {
               : failure instanceof RedisReplyException) {
             return next;
           }
-          retire(next.connection());
+          closeConnection(next.connection());
           throw new IllegalStateException("the server does not say that it is a primary", failure);
         });
   }
 
-  private void moveTo(Fixed next, PrimaryCheck check) {
+  private void switchPrimary(Fixed next, PrimaryCheck check) {
     StatefulRedisConnection<byte[], byte[]> former = connection();
     listen(next.connection(), check);
     check.onDisconnected();
@@ -169,9 +171,9 @@ final class SentinelPrimary implements Primary {
     check.markVerified();
     if (former.isOpen()) {
       // Give the commands in flight time to get their replies.
-      afterCommandTimeout(() -> retire(former));
+      afterCommandTimeout(() -> closeConnection(former));
     } else {
-      retire(former);
+      closeConnection(former);
     }
   }
 
@@ -201,13 +203,13 @@ final class SentinelPrimary implements Primary {
 
   private void afterCommandTimeout(Runnable task) {
     try {
-      environment.schedule(task, commandNanos);
+      environment.schedule(task, commandTimeoutNanos);
     } catch (RejectedExecutionException closing) {
       task.run();
     }
   }
 
-  private void retire(StatefulRedisConnection<byte[], byte[]> connection) {
+  private void closeConnection(StatefulRedisConnection<byte[], byte[]> connection) {
     if (openConnections.remove(connection)) {
       var unused = Connections.close(connection);
     }

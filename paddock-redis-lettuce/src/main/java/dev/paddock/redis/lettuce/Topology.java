@@ -58,11 +58,11 @@ final class Topology {
   }
 
   /** Returns the primary of a slot, or null if none is known. */
-  @Nullable RedisClusterNode master(int slot) {
+  @Nullable RedisClusterNode primaryOf(int slot) {
     return client.getPartitions().getMasterBySlot(slot);
   }
 
-  Set<String> names() {
+  Set<String> nodeAddresses() {
     Set<String> names = new HashSet<>();
     for (RedisClusterNode node : client.getPartitions()) {
       names.add(RedisUris.address(node.getUri()));
@@ -71,7 +71,7 @@ final class Topology {
   }
 
   /** Returns the {@code host:port} of each primary that owns slots. */
-  Set<String> masters() {
+  Set<String> primaryAddresses() {
     Set<String> names = new HashSet<>();
     for (RedisClusterNode node : client.getPartitions()) {
       if (node.getRole().isUpstream() && !node.getSlots().isEmpty()) {

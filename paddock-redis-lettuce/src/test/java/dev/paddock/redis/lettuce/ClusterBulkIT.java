@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.LIMIT;
+import static dev.paddock.testkit.internal.Transports.TEST_TIMEOUT;
 import static dev.paddock.testkit.internal.Transports.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -78,8 +78,8 @@ final class ClusterBulkIT {
     Paddock paddock =
         Paddock.newBuilder()
             .store(cluster.uri())
-            .connectTimeout(LIMIT)
-            .commandTimeout(LIMIT)
+            .connectTimeout(TEST_TIMEOUT)
+            .commandTimeout(TEST_TIMEOUT)
             .listener(
                 event -> {
                   if (event instanceof CacheEvent.StoreFailed) {

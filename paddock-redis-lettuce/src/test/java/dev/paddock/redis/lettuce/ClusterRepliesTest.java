@@ -74,7 +74,7 @@ final class ClusterRepliesTest {
                 yield "+OK\r\n";
               }
               case "EVAL" -> {
-                if (request.get(1).equals(ServerCheck.PROBE)) {
+                if (request.get(1).equals(ServerCheck.PROBE_SCRIPT)) {
                   yield bulk("OK");
                 }
                 received.add(name + " EVAL");
@@ -96,7 +96,7 @@ final class ClusterRepliesTest {
   private ClusterTransport opened(StoreOptions options) {
     return ((ClusterStoreFactory)
             LettuceRedis.connect("redis://127.0.0.1:" + port + ",127.0.0.1:" + port))
-        .transport(environment, options);
+        .openTransport(environment, options);
   }
 
   /**
@@ -111,7 +111,7 @@ final class ClusterRepliesTest {
   private void answeringTheImpatient(IntFunction<String> raw) {
     answers = raw;
     transport.close();
-    transport = opened(Transports.IMPATIENT);
+    transport = opened(Transports.SHORT_TIMEOUT_OPTIONS);
   }
 
   private String cluster(String name, String subcommand) {
@@ -147,7 +147,7 @@ final class ClusterRepliesTest {
     answering(n -> n < 3 ? "-" + error + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(evals).hasValue(4);
-    assertThat(transport.backingOff()).isZero();
+    assertThat(transport.backingOffCount()).isZero();
   }
 
   @ParameterizedTest
@@ -159,7 +159,7 @@ final class ClusterRepliesTest {
     answeringTheImpatient(n -> "-" + error + "\r\n");
     assertThat(failure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals.get()).isGreaterThan(1);
-    assertThat(transport.backingOff()).isZero();
+    assertThat(transport.backingOffCount()).isZero();
   }
 
   @ParameterizedTest
@@ -195,7 +195,7 @@ final class ClusterRepliesTest {
       transport.close();
       transport =
           ((ClusterStoreFactory) LettuceRedis.using(client))
-              .transport(environment, Transports.OPTIONS);
+              .openTransport(environment, Transports.OPTIONS);
       int before = topologies.get();
       assertThat(text(get(eval()).get(0))).isEqualTo("done");
       assertThat(received).containsExactly("owner EVAL", "other EVAL");
@@ -265,9 +265,9 @@ final class ClusterRepliesTest {
   void close_withCommandsThatPause_endsThem() throws Exception {
     answering(n -> "-TRYAGAIN later\r\n");
     CompletableFuture<List<byte[]>> reply = eval();
-    until(() -> transport.backingOff() == 1);
+    until(() -> transport.backingOffCount() == 1);
     transport.close();
     assertThat(failure(reply)).isInstanceOf(StoreException.class).hasMessageContaining("closed");
-    assertThat(transport.backingOff()).isZero();
+    assertThat(transport.backingOffCount()).isZero();
   }
 }

@@ -4,8 +4,8 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.IMPATIENT;
 import static dev.paddock.testkit.internal.Transports.OPTIONS;
+import static dev.paddock.testkit.internal.Transports.SHORT_TIMEOUT_OPTIONS;
 import static dev.paddock.testkit.internal.Transports.bytes;
 import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
@@ -84,12 +84,12 @@ final class ClusterTransportIT {
 
   private ClusterTransport opened(StoreOptions options) {
     return ((ClusterStoreFactory) LettuceRedis.connect(cluster.uri()))
-        .transport(environment, options);
+        .openTransport(environment, options);
   }
 
   private void beImpatient() {
     transport.close();
-    transport = opened(IMPATIENT);
+    transport = opened(SHORT_TIMEOUT_OPTIONS);
   }
 
   private static byte[][] pair(String tag) {
@@ -258,13 +258,13 @@ final class ClusterTransportIT {
     migration.begin();
     migration.move(keys[1]);
     CompletableFuture<List<byte[]>> reply = transport.eval(COUNT, keys, NONE).toCompletableFuture();
-    until(() -> transport.backingOff() == 1);
+    until(() -> transport.backingOffCount() == 1);
     assertThat(reply).isNotDone();
     migration.moveAll();
 
     assertThat(text(get(reply).get(0))).isEqualTo("2");
     migration.finish();
-    assertThat(transport.backingOff()).isZero();
+    assertThat(transport.backingOffCount()).isZero();
   }
 
   @Test
@@ -279,7 +279,7 @@ final class ClusterTransportIT {
     assertThat(failure(transport.eval(COUNT, keys, NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("TRYAGAIN");
-    assertThat(transport.backingOff()).isZero();
+    assertThat(transport.backingOffCount()).isZero();
     migration.moveAll();
     migration.finish();
     assertThat(count(keys)).isEqualTo("2");
@@ -361,7 +361,7 @@ final class ClusterTransportIT {
     assertThat(get(subscription.ready())).isTrue();
     assertThat(get(second.ready())).isTrue();
     assertThat(shardSubscribers(channel)).isEqualTo(1);
-    assertThat(transport.subscriptions().shards()).isEqualTo(1);
+    assertThat(transport.subscriptions().nodeCount()).isEqualTo(1);
     publish(channel);
     until(() -> hints.get() == 1);
     subscription.close();

@@ -363,7 +363,8 @@ final class HintChannelsIT {
   @Test
   void ready_withoutAnswer_isFalseInTime() throws Exception {
     transport.close();
-    transport = open(LettuceRedis.connect(proxy.uri()), environment, Transports.IMPATIENT);
+    transport =
+        open(LettuceRedis.connect(proxy.uri()), environment, Transports.SHORT_TIMEOUT_OPTIONS);
     HintSubscription first = subscribe(() -> {});
     server.pause();
     HintSubscription second = transport.subscribe(bytes("late"), message -> {});

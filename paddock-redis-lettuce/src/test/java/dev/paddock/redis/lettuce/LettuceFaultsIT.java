@@ -28,26 +28,26 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Override
-  protected int pending() {
+  protected int pendingCommandCount() {
     return transport.link().pendingCount();
   }
 
   private void beImpatient() {
-    reopen(Transports.IMPATIENT);
+    reopen(Transports.SHORT_TIMEOUT_OPTIONS);
     until(() -> proxy.connections() == 1);
   }
 
   /** Cuts the connection, and comes back when a new one is there. */
   private void reconnect() {
-    Object node = transport.nodeOf(K);
+    Object node = transport.nodeOf(TEST_KEY);
     proxy.reset();
-    until(() -> !transport.nodeOf(K).equals(node));
+    until(() -> !transport.nodeOf(TEST_KEY).equals(node));
   }
 
   @Test
   void blackHole_leavesTheStageOpen_untilTheConnectionGoes() throws Exception {
     proxy.blackHoleDown(true);
-    CompletableFuture<byte[]> read = transport.get(K).toCompletableFuture();
+    CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
     until(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
     assertThat(read).isNotDone();
     assertThat(transport.link().pendingCount()).isEqualTo(1);
@@ -61,11 +61,11 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   void blackHole_thatLasts_isLeftForANewConnection() throws Exception {
     beImpatient();
     proxy.blackHoleUp(true);
-    CompletableFuture<byte[]> first = transport.get(K).toCompletableFuture();
+    CompletableFuture<byte[]> first = transport.get(TEST_KEY).toCompletableFuture();
     // Nothing but our own commands tells that the peer has gone; nobody resets the connection.
     until(
         () -> {
-          CompletableFuture<byte[]> read = transport.get(K).toCompletableFuture();
+          CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
           return read.isCompletedExceptionally() && failsUnsent(read);
         });
     assertThat(first).isNotDone();
@@ -73,19 +73,19 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     proxy.healByReset();
 
     assertThat(get(first)).isNull();
-    until(() -> works(transport.get(K)));
+    until(() -> works(transport.get(TEST_KEY)));
   }
 
   @Test
   void shortCuts_failNoRead() throws Exception {
     List<CompletableFuture<byte[]>> reads = new ArrayList<>();
     for (int cut = 0; cut < 10; cut++) {
-      Object node = transport.nodeOf(K);
+      Object node = transport.nodeOf(TEST_KEY);
       proxy.reset();
       until(
           () -> {
-            reads.add(transport.get(K).toCompletableFuture());
-            return !transport.nodeOf(K).equals(node);
+            reads.add(transport.get(TEST_KEY).toCompletableFuture());
+            return !transport.nodeOf(TEST_KEY).equals(node);
           });
     }
     for (CompletableFuture<byte[]> read : reads) {
@@ -97,27 +97,28 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   @Test
   void outage_failsCommandsUnsent_andBuildsUpNothing() throws Exception {
     beImpatient();
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
     try {
       until(() -> !transport.link().isUp());
       until(
           () ->
-              failsUnsent(transport.get(K))
+              failsUnsent(transport.get(TEST_KEY))
                   // At once, not after a wait: the bridge is over.
-                  && transport.get(K).toCompletableFuture().isCompletedExceptionally());
+                  && transport.get(TEST_KEY).toCompletableFuture().isCompletedExceptionally());
       int before = transport.link().pendingCount();
       for (int i = 0; i < 20_000; i++) {
-        CompletableFuture<?> failed = transport.eval(INCR, KEY, NONE).toCompletableFuture();
+        CompletableFuture<?> failed =
+            transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
         assertThat(failed).isCompletedExceptionally();
       }
       assertThat(transport.link().pendingCount()).isEqualTo(before);
-      assertThat(failsUnsent(transport.eval(INCR, KEY, NONE))).isTrue();
+      assertThat(failsUnsent(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY))).isTrue();
     } finally {
       server.restart();
     }
 
-    until(() -> works(transport.get(K)));
+    until(() -> works(transport.get(TEST_KEY)));
     assertThat(counter()).isEqualTo("0");
     assertThat(transport.link().pendingCount()).isZero();
   }
@@ -129,21 +130,22 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   @Test
   void serverRestart_heals_andForgetsScripts() throws Exception {
     String sha = server.console().text("SCRIPT", "LOAD", INCR);
-    get(transport.evalsha(sha, KEY, NONE));
-    Object node = transport.nodeOf(K);
+    get(transport.evalsha(sha, SCRIPT_KEYS, EMPTY_ARRAY));
+    Object node = transport.nodeOf(TEST_KEY);
     server.kill();
     server.restart();
-    until(() -> !transport.nodeOf(K).equals(node));
+    until(() -> !transport.nodeOf(TEST_KEY).equals(node));
 
-    assertThat(failure(transport.evalsha(sha, KEY, NONE))).hasMessageContaining("NOSCRIPT");
-    assertThat(text(get(transport.eval(INCR, KEY, NONE)).get(0))).isEqualTo("1");
+    assertThat(failure(transport.evalsha(sha, SCRIPT_KEYS, EMPTY_ARRAY)))
+        .hasMessageContaining("NOSCRIPT");
+    assertThat(text(get(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY)).get(0))).isEqualTo("1");
   }
 
   @Test
   void abortedConnections_inQuickSuccession_loseNoCommand() throws Exception {
     List<CompletableFuture<List<byte[]>>> replies = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
-      replies.add(transport.eval(INCR, KEY, NONE).toCompletableFuture());
+      replies.add(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture());
       if (i % 50 == 25) {
         proxy.reset();
       }

@@ -314,7 +314,7 @@ final class LettuceOpenIT {
   @Test
   void userWithoutInfo_isLetIn() throws Exception {
     LettuceTransport transport = open(as("blind", PASSWORD), environment);
-    assertThat(failure(transport.command("INFO", "server")))
+    assertThat(failure(transport.sendCommand("INFO", "server")))
         .isInstanceOf(RedisReplyException.class);
     assertThat(get(transport.get(KEY[0]))).isNull();
     transport.close();
@@ -367,7 +367,10 @@ final class LettuceOpenIT {
   void passwordThatNoLongerHolds_isInNoExceptionOfACommand() throws Exception {
     admin.command("ACL", "SETUSER", "leaver", "on", ">" + PASSWORD, "~*", "&*", "+@all");
     LettuceTransport transport =
-        open(LettuceRedis.connect(as("leaver", PASSWORD)), environment, Transports.IMPATIENT);
+        open(
+            LettuceRedis.connect(as("leaver", PASSWORD)),
+            environment,
+            Transports.SHORT_TIMEOUT_OPTIONS);
     assertThat(get(transport.get(KEY[0]))).isNull();
     admin.command("ACL", "DELUSER", "leaver");
     until(() -> !transport.link().isUp());

@@ -280,7 +280,7 @@ final class LettuceTransportIT {
         (LettuceStoreFactory) LettuceRedis.using(client, RedisURI.create(server.uri()));
 
     org.assertj.core.api.Assertions.assertThatExceptionOfType(StoreException.class)
-        .isThrownBy(() -> factory.transport(environment, Transports.OPTIONS));
+        .isThrownBy(() -> factory.openTransport(environment, Transports.OPTIONS));
   }
 
   @Test

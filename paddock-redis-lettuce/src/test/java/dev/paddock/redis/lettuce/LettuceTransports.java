@@ -15,7 +15,7 @@ final class LettuceTransports {
 
   static LettuceTransport open(
       StoreFactory factory, Environment environment, StoreOptions options) {
-    return ((LettuceStoreFactory) factory).transport(environment, options);
+    return ((LettuceStoreFactory) factory).openTransport(environment, options);
   }
 
   static LettuceTransport open(StoreFactory factory, Environment environment) {

@@ -287,11 +287,11 @@ final class LinkTest {
 
   @Test
   void node_isTheSameUntilTheNextConnect() {
-    Object before = link.node();
+    Object before = link.connectionId();
     link.onDisconnected();
-    assertThat(link.node()).isEqualTo(before);
+    assertThat(link.connectionId()).isEqualTo(before);
     link.onConnected();
 
-    assertThat(link.node()).isNotEqualTo(before).isEqualTo(link.node());
+    assertThat(link.connectionId()).isNotEqualTo(before).isEqualTo(link.connectionId());
   }
 }

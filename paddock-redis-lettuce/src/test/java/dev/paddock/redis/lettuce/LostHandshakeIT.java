@@ -39,7 +39,8 @@ final class LostHandshakeIT {
     try (RedisServerProcess redis = RedisServerProcess.start("--requirepass", "right");
         ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
       AtomicInteger hangUps = new AtomicInteger(1);
-      proxy.commands = words -> hangUps.getAndDecrement() > 0 ? ManagedEndpoint.HANG_UP : words;
+      proxy.commandRewriter =
+          words -> hangUps.getAndDecrement() > 0 ? ManagedEndpoint.HANG_UP : words;
       String uri = "redis://:wrong@127.0.0.1:" + proxy.port();
 
       assertThatThrownBy(() -> connect(uri, client))

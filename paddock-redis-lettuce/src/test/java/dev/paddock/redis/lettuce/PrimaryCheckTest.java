@@ -101,13 +101,13 @@ final class PrimaryCheckTest {
   void clock_ofAnotherServer_isAnotherNode() {
     begin(check);
     answer(PRIMARY);
-    Object node = link.node();
+    Object node = link.connectionId();
     check.onDisconnected();
     check.onConnected();
-    assertThat(link.node()).isEqualTo(node);
+    assertThat(link.connectionId()).isEqualTo(node);
     answer(PRIMARY);
 
-    assertThat(link.node()).isNotEqualTo(node);
+    assertThat(link.connectionId()).isNotEqualTo(node);
   }
 
   @Test

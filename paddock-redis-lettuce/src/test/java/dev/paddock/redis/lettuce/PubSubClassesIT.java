@@ -29,7 +29,7 @@ final class PubSubClassesIT {
       try (Paddock paddock =
           Paddock.newBuilder()
               .store(LettuceRedis.connect(arguments[0]))
-              .connectTimeout(Transports.LIMIT)
+              .connectTimeout(Transports.TEST_TIMEOUT)
               .build()) {
         System.out.println("connected: " + paddock.problems());
         System.out.println(System.in.read());

@@ -78,7 +78,9 @@ final class ReplicaReadsIT {
 
   private LettuceTransport transport() {
     return open(
-        LettuceRedis.connect(primary().uri(), ReadFrom.REPLICA), environment, Transports.IMPATIENT);
+        LettuceRedis.connect(primary().uri(), ReadFrom.REPLICA),
+        environment,
+        Transports.SHORT_TIMEOUT_OPTIONS);
   }
 
   @Test

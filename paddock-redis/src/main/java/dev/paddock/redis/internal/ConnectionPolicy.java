@@ -47,7 +47,7 @@ public final class ConnectionPolicy {
    * Returns true at most once every two seconds, because a new connection may reach the same server
    * and fail in the same way.
    */
-  public boolean tryReconnect() {
+  public boolean tryAcquireReconnectPermit() {
     long before = reconnectedAt.get();
     long now = environment.nanoTime();
     return now - before >= RECONNECT_INTERVAL_NANOS && reconnectedAt.compareAndSet(before, now);

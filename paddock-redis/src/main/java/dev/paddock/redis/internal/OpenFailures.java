@@ -38,7 +38,7 @@ public final class OpenFailures {
   private final boolean usesTls;
   private final Secrets secrets;
   private final StoreOptions options;
-  private final ClientErrors client;
+  private final ClientErrors clientErrors;
 
   public OpenFailures(
       String server,
@@ -46,13 +46,13 @@ public final class OpenFailures {
       boolean tls,
       Secrets secrets,
       StoreOptions options,
-      ClientErrors client) {
+      ClientErrors clientErrors) {
     this.server = server;
     this.database = database;
     this.usesTls = tls;
     this.secrets = secrets;
     this.options = options;
-    this.client = client;
+    this.clientErrors = clientErrors;
   }
 
   /** Reports an unsuitable server. The text is appended to the server's name. */
@@ -135,7 +135,7 @@ public final class OpenFailures {
 
   private @Nullable String errorReply(List<Throwable> chain) {
     return chain.stream()
-        .filter(each -> client.isReply(each) || each instanceof RedisReplyException)
+        .filter(each -> clientErrors.isReply(each) || each instanceof RedisReplyException)
         .findFirst()
         .map(each -> String.valueOf(each.getMessage()))
         .orElse(null);
@@ -159,7 +159,7 @@ public final class OpenFailures {
       return "the host name is not known: check the name and the name server";
     }
     if (chain.stream()
-        .anyMatch(each -> each instanceof TimeoutException || client.isTimeout(each))) {
+        .anyMatch(each -> each instanceof TimeoutException || clientErrors.isTimeout(each))) {
       return "no answer within the connectTimeout of "
           + options.connectTimeout().toMillis()
           + " ms: check that the server runs"

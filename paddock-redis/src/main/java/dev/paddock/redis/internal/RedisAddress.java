@@ -35,14 +35,14 @@ public record RedisAddress(
     @Nullable String primary,
     Map<String, String> parameters) {
   /** The error message for a list of seed nodes with a database number. */
-  public static final String CLUSTER_DATABASE =
+  public static final String CLUSTER_DATABASE_MESSAGE =
       "a cluster has only database 0, except on Valkey 9 with cluster-databases: give a single node there";
 
   private static final Pattern HOST =
       Pattern.compile("[A-Za-z0-9._-]+|\\[[0-9A-Fa-f.]*:[0-9A-Fa-f:.]+(%[A-Za-z0-9._-]+)?]");
-  private static final Pattern PARTS =
+  private static final Pattern URI_PARTS =
       Pattern.compile("([^/?#]*)([^?#]*)(?:\\?([^#]*))?(?:#(.*))?", Pattern.DOTALL);
-  private static final Pattern UNENCODED = Pattern.compile("[\\s\\p{Cntrl}\"<>\\\\^`{|}]");
+  private static final Pattern NEEDS_ENCODING = Pattern.compile("[\\s\\p{Cntrl}\"<>\\\\^`{|}]");
   private static final Set<String> PARAMETERS =
       Set.of("clientname", "libraryname", "libraryversion", "verifypeer");
 
@@ -58,13 +58,13 @@ public record RedisAddress(
 
   /** Parses the URI of a server, of Sentinels or of cluster seed nodes. */
   public static RedisAddress parse(String text) {
-    if (!RedisUriText.hasOurScheme(text)) {
+    if (!RedisUriText.isRedisUri(text)) {
       throw malformed(
           "it does not begin with redis://, rediss://, redis-sentinel:// or rediss-sentinel://");
     }
     RedisAddress address = read(RedisUriText.normalized(text));
     if (address.primary == null && address.hosts.size() > 1 && address.database != 0) {
-      throw malformed(CLUSTER_DATABASE);
+      throw malformed(CLUSTER_DATABASE_MESSAGE);
     }
     return address;
   }
@@ -81,8 +81,8 @@ public record RedisAddress(
     int slashes = uri.indexOf("://");
     String scheme = uri.substring(0, slashes).toLowerCase(Locale.ROOT);
     boolean sentinels = scheme.endsWith("-sentinel");
-    Matcher parts = PARTS.matcher(uri.substring(slashes + 3));
-    if (UNENCODED.matcher(uri).find() || !parts.matches()) {
+    Matcher parts = URI_PARTS.matcher(uri.substring(slashes + 3));
+    if (NEEDS_ENCODING.matcher(uri).find() || !parts.matches()) {
       throw malformed("it contains a space or another character that must be percent-encoded");
     }
     String authority = parts.group(1);

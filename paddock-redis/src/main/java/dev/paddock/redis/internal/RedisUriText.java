@@ -43,7 +43,7 @@ public final class RedisUriText {
   }
 
   /** Returns whether this is a Redis, Valkey or Sentinel URI, or a plain {@code host:port}. */
-  public static boolean hasOurScheme(String typed) {
+  public static boolean isRedisUri(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, "redis://", 0, 8)
         || uri.regionMatches(true, 0, "rediss://", 0, 9)
@@ -115,7 +115,7 @@ public final class RedisUriText {
 
   /** Returns whether a URI lists several seed nodes of a cluster. */
   public static boolean isSeedList(String text) {
-    return hasOurScheme(text)
+    return isRedisUri(text)
         && !hasSentinelScheme(text)
         && authority(normalized(text)).indexOf(',') >= 0;
   }

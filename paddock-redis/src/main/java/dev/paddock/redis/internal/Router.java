@@ -47,9 +47,9 @@ public final class Router<N> {
    * The fraction of the command timeout that retries may use. Stopping early lets the caller see
    * the real error instead of a timeout.
    */
-  private static final double RETRY_SHARE = 0.9;
+  private static final double RETRY_TIMEOUT_FRACTION = 0.9;
 
-  private static final int MAX_HOPS = 5;
+  private static final int MAX_REDIRECTS = 5;
   private static final long MIN_BACKOFF_NANOS = 5_000_000;
   private static final long MAX_BACKOFF_NANOS = 100_000_000;
 
@@ -75,9 +75,10 @@ public final class Router<N> {
     }
 
     /**
-     * Returns whether this is a cluster of {@linkplain ServerCheck#isVersion7 version 7} or later.
+     * Returns whether this is a cluster of {@linkplain ServerCheck#isAtLeastVersion7 version 7} or
+     * later.
      */
-    default boolean isVersion7() {
+    default boolean isAtLeastVersion7() {
       return false;
     }
   }
@@ -103,14 +104,14 @@ public final class Router<N> {
 
   private final Environment environment;
   private final Servers<N> servers;
-  private final long retryNanos;
+  private final long retryBudgetNanos;
   private final Set<Attempt<?>> backingOff = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   public Router(Environment environment, Servers<N> servers, long commandNanos) {
     this.environment = environment;
     this.servers = servers;
-    this.retryNanos = (long) (commandNanos * RETRY_SHARE);
+    this.retryBudgetNanos = (long) (commandNanos * RETRY_TIMEOUT_FRACTION);
   }
 
   /** Sends a command to the server that has the key. */
@@ -271,7 +272,7 @@ public final class Router<N> {
         case ASK -> follow(server, reply, Mode.ASKING, error);
         case TRY_AGAIN -> {
           // Before version 7, one of the keys may still be on the old primary.
-          if (mode == Mode.ASKING && servers.isVersion7()) {
+          if (mode == Mode.ASKING && servers.isAtLeastVersion7()) {
             send(server, Mode.ASKING_ONE_KEY);
           } else {
             backOff(error);
@@ -297,7 +298,7 @@ public final class Router<N> {
     }
 
     private void follow(N from, ClusterReply reply, Mode mode, RedisReplyException error) {
-      if (++hops > MAX_HOPS || reply.port() == 0) {
+      if (++hops > MAX_REDIRECTS || reply.port() == 0) {
         backOff(error);
       } else {
         send(servers.redirectTarget(from, reply.host(), reply.port()), mode);
@@ -319,7 +320,7 @@ public final class Router<N> {
     private void backOff(Throwable error) {
       long now = environment.nanoTime();
       if (deadline == null) {
-        deadline = now + retryNanos;
+        deadline = now + retryBudgetNanos;
       }
       long delay = backoffNanos / 2 + Math.floorMod(environment.randomLong(), backoffNanos / 2);
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);

@@ -56,10 +56,10 @@ public final class SentinelWatch {
     void close();
   }
 
-  private record Answer(Host primary, long epoch, long change) {}
+  private record Answer(Host primary, long epoch, long changeSequence) {}
 
   private final Environment environment;
-  private final String name;
+  private final String primaryName;
   private final OpenFailures failures;
   private final Secrets secrets;
   private final List<Poller> pollers;
@@ -70,7 +70,7 @@ public final class SentinelWatch {
 
   // Only tasks that run on `serial` access these fields and those of the pollers.
   private @Nullable Function<Host, CompletionStage<?>> switchPrimary;
-  private @Nullable Host current;
+  private @Nullable Host currentPrimary;
   private @Nullable Host failedTarget;
   private boolean switchingPrimary;
   private long answerChangeCount;
@@ -78,12 +78,12 @@ public final class SentinelWatch {
   /** Creates a watch for the primary called {@code name}. It owns the Sentinel connections. */
   public SentinelWatch(
       Environment environment,
-      String name,
+      String primaryName,
       List<? extends Sentinel> sentinels,
       OpenFailures failures,
       Secrets secrets) {
     this.environment = environment;
-    this.name = name;
+    this.primaryName = primaryName;
     this.failures = failures;
     this.secrets = secrets;
     this.pollers = sentinels.stream().map(Poller::new).toList();
@@ -117,7 +117,7 @@ public final class SentinelWatch {
         .filter(each -> !each.answerExpired)
         .map(each -> each.answer)
         .filter(Objects::nonNull)
-        .max(Comparator.comparingLong(Answer::epoch).thenComparingLong(Answer::change))
+        .max(Comparator.comparingLong(Answer::epoch).thenComparingLong(Answer::changeSequence))
         .map(Answer::primary)
         .orElse(null);
   }
@@ -126,11 +126,11 @@ public final class SentinelWatch {
     if (firstPrimary.isDone()) {
       return;
     }
-    current = reportedPrimary();
+    currentPrimary = reportedPrimary();
     List<Throwable> errors =
         pollers.stream().map(each -> each.failure).filter(Objects::nonNull).toList();
-    if (current != null) {
-      firstPrimary.complete(current);
+    if (currentPrimary != null) {
+      firstPrimary.complete(currentPrimary);
     } else if (errors.size() < pollers.size()) {
       firstPrimary.completeExceptionally(failures.noPrimary());
     } else {
@@ -138,26 +138,26 @@ public final class SentinelWatch {
     }
   }
 
-  private void moveIfNeeded() {
+  private void switchPrimaryIfNeeded() {
     Host next = reportedPrimary();
-    if (switchPrimary == null || switchingPrimary || next == null || next.equals(current)) {
+    if (switchPrimary == null || switchingPrimary || next == null || next.equals(currentPrimary)) {
       return;
     }
     switchingPrimary = true;
     switchPrimary
         .apply(next)
-        .whenComplete((done, failure) -> run(() -> onMoveResult(next, failure)));
+        .whenComplete((done, failure) -> run(() -> onSwitchResult(next, failure)));
   }
 
-  private void onMoveResult(Host next, @Nullable Throwable failure) {
+  private void onSwitchResult(Host next, @Nullable Throwable failure) {
     String news =
         "The Sentinels name "
             + RedisUriText.address(next.name(), next.port())
             + " as the primary of "
-            + name;
+            + primaryName;
     if (failure == null) {
       log.log(Level.INFO, news + ", and Paddock has moved there");
-      current = next;
+      currentPrimary = next;
       failedTarget = null;
       switchingPrimary = false;
       return;
@@ -226,7 +226,7 @@ public final class SentinelWatch {
       // configuration.
       Answer known = failing ? null : answer;
       sentinel
-          .ask("GET-MASTER-ADDR-BY-NAME", name)
+          .ask("GET-MASTER-ADDR-BY-NAME", primaryName)
           .thenCompose(reply -> withEpoch(address(reply), known))
           .whenComplete((reported, failed) -> run(() -> onPollResult(reported, failed)));
     }
@@ -241,7 +241,7 @@ public final class SentinelWatch {
         return CompletableFuture.completedFuture(primary == null ? null : known);
       }
       return sentinel
-          .ask("MASTER", name)
+          .ask("MASTER", primaryName)
           .exceptionallyCompose(
               failed ->
                   Completions.unwrap(failed) instanceof RedisReplyException
@@ -260,7 +260,7 @@ public final class SentinelWatch {
       }
       runLater(this::poll, failing ? RETRY_NANOS : POLL_NANOS);
       if (firstPrimary.isDone()) {
-        moveIfNeeded();
+        switchPrimaryIfNeeded();
       } else if (pollers.stream().allMatch(each -> each.polledOnce)) {
         completeStart();
       } else if (reported != null) {
@@ -272,7 +272,9 @@ public final class SentinelWatch {
       long change = 0;
       if (answer != null) {
         change =
-            answer.primary().equals(reported.primary()) ? answer.change() : ++answerChangeCount;
+            answer.primary().equals(reported.primary())
+                ? answer.changeSequence()
+                : ++answerChangeCount;
       }
       answer = new Answer(reported.primary(), reported.epoch(), change);
       if (answerExpired) {
@@ -294,7 +296,7 @@ public final class SentinelWatch {
             "The Sentinel at "
                 + sentinel.address()
                 + " does not name the primary of "
-                + name
+                + primaryName
                 + ". Paddock follows a failover only while another one does. Cause: "
                 + (failure == null
                     ? "it knows no primary of that name"

@@ -25,7 +25,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
    * A script that checks, without writing, that scripts may call TIME and write afterwards. {@code
    * set_repl} fails on servers that forbid such writes.
    */
-  public static final String PROBE =
+  public static final String PROBE_SCRIPT =
       """
     local time = redis.pcall('TIME')
     if time.err then return 'TIME ' .. time.err end
@@ -35,7 +35,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
 
   /** Sends one command and waits for its reply. */
   @FunctionalInterface
-  public interface Console<E extends Exception> {
+  public interface CommandRunner<E extends Exception> {
     /** Returns the flattened reply, or throws {@link RedisReplyException} for an error reply. */
     List<byte[]> call(String... words) throws E;
   }
@@ -43,8 +43,8 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
   /**
    * Throws a {@link dev.paddock.StoreException} that names the cause if the server is unsuitable.
    */
-  public static <E extends Exception> ServerCheck run(Console<E> console, OpenFailures failures)
-      throws E {
+  public static <E extends Exception> ServerCheck run(
+      CommandRunner<E> console, OpenFailures failures) throws E {
     String info = replyOrErrorText(console, "INFO", "server");
     ServerVersion version = ServerVersion.inInfo(info);
     if (version == null) {
@@ -67,11 +67,11 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
     return new ServerCheck(version, info.contains("mode:cluster"));
   }
 
-  private static <E extends Exception> void probeScripts(Console<E> console, OpenFailures failures)
-      throws E {
+  private static <E extends Exception> void probeScripts(
+      CommandRunner<E> console, OpenFailures failures) throws E {
     String reply = "";
     for (String key : AnyShardReader.ROUTING_KEYS) {
-      reply = replyOrErrorText(console, "EVAL", PROBE, "1", key);
+      reply = replyOrErrorText(console, "EVAL", PROBE_SCRIPT, "1", key);
       if (!reply.startsWith("MOVED")) {
         break;
       }
@@ -93,8 +93,8 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
   }
 
   /** Returns the reply's elements joined by colons, or the text of an error reply. */
-  private static <E extends Exception> String replyOrErrorText(Console<E> console, String... words)
-      throws E {
+  private static <E extends Exception> String replyOrErrorText(
+      CommandRunner<E> console, String... words) throws E {
     try {
       return console.call(words).stream()
           .map(each -> new String(each, UTF_8))
@@ -108,7 +108,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
    * Returns whether this is Redis 7 or later, which has sharded pub/sub and answers ASK only if the
    * node has none of a command's keys.
    */
-  public boolean isVersion7() {
+  public boolean isAtLeastVersion7() {
     return version != null && version.major() >= 7;
   }
 }

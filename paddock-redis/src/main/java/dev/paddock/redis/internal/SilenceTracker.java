@@ -26,7 +26,7 @@ public final class SilenceTracker {
   private final Environment environment;
   private final long timeoutNanos;
   private final IntSupplier pending;
-  private final AtomicLong bulkBytes = new AtomicLong();
+  private final AtomicLong expectedMgetBytes = new AtomicLong();
   private volatile long lastProgressNanos;
   private volatile int lastValueBytes;
 
@@ -56,15 +56,15 @@ public final class SilenceTracker {
       return;
     }
     // Restart the silence timer, so that idle time before this MGET does not count.
-    if (bulkBytes.getAndAdd(bytes) == 0) {
+    if (expectedMgetBytes.getAndAdd(bytes) == 0) {
       recordProgress();
     }
-    reply.whenComplete((values, error) -> bulkBytes.addAndGet(-bytes));
+    reply.whenComplete((values, error) -> expectedMgetBytes.addAndGet(-bytes));
   }
 
   /** Returns how many extra timeouts the server gets for the expected size of its replies. */
   public int extraTimeouts() {
-    long bytes = bulkBytes.get() + (long) pending.getAsInt() * lastValueBytes;
+    long bytes = expectedMgetBytes.get() + (long) pending.getAsInt() * lastValueBytes;
     return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_TIMEOUT);
   }
 

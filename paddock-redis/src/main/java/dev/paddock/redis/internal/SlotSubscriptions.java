@@ -89,7 +89,7 @@ public final class SlotSubscriptions<N> {
     private @Nullable N server;
     private @Nullable HintSubscription current;
     private boolean ended;
-    private long pauseNanos = MIN_BACKOFF_NANOS;
+    private long backoffNanos = MIN_BACKOFF_NANOS;
 
     Subscription(byte[] channel, Consumer<byte[]> onMessage) {
       this.channel = channel;
@@ -165,7 +165,7 @@ public final class SlotSubscriptions<N> {
         if (ended || attempt != attempts) {
           return;
         }
-        pauseNanos = MIN_BACKOFF_NANOS;
+        backoffNanos = MIN_BACKOFF_NANOS;
       } finally {
         lock.unlock();
       }
@@ -198,8 +198,8 @@ public final class SlotSubscriptions<N> {
       long pause;
       lock.lock();
       try {
-        pause = pauseNanos;
-        pauseNanos = Math.min(2 * pauseNanos, MAX_BACKOFF_NANOS);
+        pause = backoffNanos;
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
       } finally {
         lock.unlock();
       }

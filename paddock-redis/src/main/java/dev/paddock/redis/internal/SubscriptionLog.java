@@ -17,25 +17,28 @@ import org.jspecify.annotations.Nullable;
 /** Explains why subscriptions to one server fail. Each kind of warning is rate-limited. */
 public final class SubscriptionLog {
   private static final System.Logger log = System.getLogger("dev.paddock.redis");
-  private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int FAILURES_BEFORE_WARNING = 3;
 
   private final Environment environment;
   private final String server;
   private final Secrets secrets;
-  private final OpenFailures.ClientErrors client;
+  private final OpenFailures.ClientErrors clientErrors;
   private final Map<String, Long> warnedAt = new ConcurrentHashMap<>();
 
   /** Creates a log whose messages call the server by the given name, as in "Redis at host:6379". */
   public SubscriptionLog(
-      Environment environment, String server, Secrets secrets, OpenFailures.ClientErrors client) {
+      Environment environment,
+      String server,
+      Secrets secrets,
+      OpenFailures.ClientErrors clientErrors) {
     this.environment = environment;
     this.server = server;
     this.secrets = secrets;
-    this.client = client;
+    this.clientErrors = clientErrors;
   }
 
-  void rejected(String error) {
+  void logRejection(String error) {
     String advice = "";
     if (error.startsWith("NOPERM")) {
       advice = " Grant the ACL user access to Paddock's channels.";
@@ -73,7 +76,7 @@ public final class SubscriptionLog {
   }
 
   private boolean isOutage(Throwable cause) {
-    return client.isTimeout(cause)
+    return clientErrors.isTimeout(cause)
         || cause instanceof UnknownHostException
         // Subclasses of SocketException are failed connects. The class itself means a reset.
         || (cause instanceof SocketException && cause.getClass() != SocketException.class);
@@ -86,7 +89,8 @@ public final class SubscriptionLog {
   private Level rateLimitedLevel(String kind) {
     long now = environment.nanoTime();
     Long last = warnedAt.putIfAbsent(kind, now);
-    return last == null || (now - last >= INTERVAL_NANOS && warnedAt.replace(kind, last, now))
+    return last == null
+            || (now - last >= WARNING_INTERVAL_NANOS && warnedAt.replace(kind, last, now))
         ? Level.WARNING
         : Level.DEBUG;
   }

@@ -91,7 +91,7 @@ public final class Subscriptions {
       hopeless = (backingOff && unreachable) || subscription.topic.state == State.REFUSED;
     }
     if (ended) {
-      subscription.lost(false);
+      subscription.notifyEnded(false);
     } else if (hopeless) {
       subscription.ready.complete(false);
     }
@@ -231,7 +231,7 @@ public final class Subscriptions {
       session = null;
       topics.values().forEach(topic -> ended.addAll(drop(topic)));
     }
-    ended.forEach(each -> each.lost(false));
+    ended.forEach(each -> each.notifyEnded(false));
     return connection == null ? CompletableFuture.completedFuture(null) : connection.close();
   }
 
@@ -273,7 +273,7 @@ public final class Subscriptions {
       ready.complete(false);
     }
 
-    void lost(boolean refused) {
+    void notifyEnded(boolean refused) {
       ready.complete(false);
       listener.lost(refused);
     }
@@ -348,7 +348,7 @@ public final class Subscriptions {
           moved = drop(topic);
         }
       }
-      moved.forEach(each -> each.lost(false));
+      moved.forEach(each -> each.notifyEnded(false));
       late.forEach(each -> each.deliver(MISSED_MESSAGES));
       reconcile(topic);
     }
@@ -385,9 +385,9 @@ public final class Subscriptions {
       }
       if (state == State.SUBSCRIBING) {
         if (!elsewhere) {
-          log.rejected(error);
+          log.logRejection(error);
         }
-        ended.forEach(each -> each.lost(!elsewhere));
+        ended.forEach(each -> each.notifyEnded(!elsewhere));
         topic.listeners.forEach(each -> each.ready.complete(false));
         if (!topic.listeners.isEmpty()) {
           schedule(() -> retry(topic), jittered(BACKOFF_MAX_NANOS));

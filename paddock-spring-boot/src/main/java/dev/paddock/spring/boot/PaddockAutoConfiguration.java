@@ -32,9 +32,9 @@ import dev.paddock.spring.boot.internal.intercept.ForeignManagerProcessor;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.intercept.ShutdownLog;
 import dev.paddock.spring.boot.internal.intercept.ShutdownReplay;
+import dev.paddock.spring.boot.internal.manager.CacheInitializer;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.manager.ManagedCaches;
-import dev.paddock.spring.boot.internal.manager.StartCheck;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.LoadLimits;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
@@ -266,7 +266,7 @@ public final class PaddockAutoConfiguration {
       return new PaddockCacheManager(
           new ManagedCaches(
               paddock,
-              interception::switchesOwnCachesOff,
+              interception::areOwnCachesDisabled,
               properties,
               methods,
               codecs,
@@ -281,9 +281,9 @@ public final class PaddockAutoConfiguration {
     }
 
     @Bean
-    StartCheck paddockStartCheck(
+    CacheInitializer paddockStartCheck(
         CacheMethods methods, PaddockCacheManager manager, Environment environment) {
-      return new StartCheck(methods, manager, environment);
+      return new CacheInitializer(methods, manager, environment);
     }
   }
 
@@ -291,7 +291,8 @@ public final class PaddockAutoConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static SmartInitializingSingleton paddockOutboxCheck(Environment environment) {
     return () -> {
-      if (!Capabilities.TRANSACTION_LISTENERS && OutboxConfiguration.isWanted(environment)) {
+      if (!Capabilities.HAS_TRANSACTION_LISTENERS
+          && OutboxConfiguration.isEnabledByProperty(environment)) {
         Logs.of(PaddockAutoConfiguration.class)
             .warn(
                 "The outbox is off, because it needs the transaction listeners of Spring Boot 3.2"

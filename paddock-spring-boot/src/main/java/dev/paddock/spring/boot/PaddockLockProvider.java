@@ -97,14 +97,14 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     }
     LeaseOptions options =
         LeasedMethod.optionsThatLogLoss()
-            .portableLeaseTime(TimedLease.leaseTime(timeUntil(period.end())));
+            .portableLeaseTime(TimedLease.leaseTime(timeUntil(period.latestEnd())));
     return leases
         .tryAcquire(name, options)
         .map(lease -> new SharedLease(leases, lease, true))
         .map(
             lease ->
                 new HeldLock(
-                    TimedLease.start(lease, timeUntil(period.end())),
+                    TimedLease.start(lease, timeUntil(period.latestEnd())),
                     LeasedScopes.enter(lease)::exit,
                     configuration,
                     period));
@@ -118,7 +118,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   /**
    * The times until which a lock is held at least ({@code earliestEnd}) and at most ({@code end}).
    */
-  private record LockPeriod(Instant earliestEnd, Instant end) {
+  private record LockPeriod(Instant earliestEnd, Instant latestEnd) {
     static LockPeriod of(LockConfiguration configuration) {
       Duration atLeast = TimedLease.capAtMax(configuration.getLockAtLeastFor());
       Duration atMost = TimedLease.capAtMax(configuration.getLockAtMostFor());
@@ -137,7 +137,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     }
 
     LockPeriod plus(Duration delay) {
-      return new LockPeriod(earliestEnd.plus(delay), end.plus(delay));
+      return new LockPeriod(earliestEnd.plus(delay), latestEnd.plus(delay));
     }
   }
 
@@ -164,7 +164,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     protected Optional<SimpleLock> doExtend(LockConfiguration next) {
       LockPeriod nextPeriod = LockPeriod.of(next);
       return tryExtend(
-          () -> lease.extend(timeUntil(nextPeriod.end())),
+          () -> lease.extend(timeUntil(nextPeriod.latestEnd())),
           new HeldLock(lease, exitScope, next, nextPeriod));
     }
   }

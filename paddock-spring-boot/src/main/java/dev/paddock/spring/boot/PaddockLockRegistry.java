@@ -66,7 +66,7 @@ public final class PaddockLockRegistry
 
   // Each lock references its own key, so an entry is collected only together with its lock.
   private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
-  private volatile boolean renewsAll;
+  private volatile boolean renewsTimedLocks;
 
   /**
    * Creates a registry with a lease time of 30 seconds.
@@ -94,15 +94,15 @@ public final class PaddockLockRegistry
             requireNonNull(leases, "leases"),
             LeasedMethod.optionsThatLogLoss()
                 .portableLeaseTime(TimedLease.capAtMax(requireNonNull(leaseTime, "leaseTime"))),
-            () -> renewsAll);
+            () -> renewsTimedLocks);
   }
 
   @Override
   public Lock obtain(Object lockKey) {
-    return lock(lockKey);
+    return getOrCreateLock(lockKey);
   }
 
-  private RegistryLock lock(Object lockKey) {
+  private RegistryLock getOrCreateLock(Object lockKey) {
     String name = LockNames.leaseName(prefix + LeasedKey.text(requireNonNull(lockKey, "lockKey")));
     synchronized (locks) {
       WeakReference<RegistryLock> known = locks.get(name);
@@ -131,7 +131,7 @@ public final class PaddockLockRegistry
    */
   @Override
   public void renewLock(Object lockKey) {
-    lock(lockKey).renew(null);
+    getOrCreateLock(lockKey).renew(null);
   }
 
   /**
@@ -143,12 +143,12 @@ public final class PaddockLockRegistry
    */
   @Override
   public void renewLock(Object lockKey, Duration ttl) {
-    lock(lockKey).renew(requireNonNull(ttl, "ttl"));
+    getOrCreateLock(lockKey).renew(requireNonNull(ttl, "ttl"));
   }
 
   /** Turns on renewal for locks taken with a TTL from now on. The scheduler itself is not used. */
   @Override
   public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {
-    renewsAll = true;
+    renewsTimedLocks = true;
   }
 }

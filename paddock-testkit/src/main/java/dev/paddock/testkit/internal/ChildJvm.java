@@ -31,13 +31,13 @@ public final class ChildJvm {
   /** Receives the standard output of a process, on one thread. */
   public interface Listener {
     /** Called for each line that the process prints. */
-    void line(String line);
+    void onLine(String line);
 
-    /** Called if reading fails unexpectedly or {@link #line} throws. No more lines follow. */
-    void garbled(String message);
+    /** Called if reading fails unexpectedly or {@link #onLine} throws. No more lines follow. */
+    void onReadFailure(String message);
 
     /** Called when the output ends or becomes unreadable, unless the process was told to exit. */
-    void gone();
+    void onUnexpectedEnd();
   }
 
   private final String name;
@@ -94,15 +94,15 @@ public final class ChildJvm {
   private void listen(Listener listener) {
     try (BufferedReader reader = process.inputReader(UTF_8)) {
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        listener.line(line);
+        listener.onLine(line);
       }
     } catch (IOException | RuntimeException e) {
       if (!expectedToEnd.get()) {
-        listener.garbled(String.valueOf(e.getMessage()));
+        listener.onReadFailure(String.valueOf(e.getMessage()));
       }
     }
     if (!expectedToEnd.get()) {
-      listener.gone();
+      listener.onUnexpectedEnd();
     }
   }
 
@@ -133,7 +133,7 @@ public final class ChildJvm {
   }
 
   /** Writes a line to the child's standard input. */
-  public void say(String line) throws IOException {
+  public void sendLine(String line) throws IOException {
     input.write(line);
     input.newLine();
     input.flush();
@@ -175,12 +175,12 @@ public final class ChildJvm {
   }
 
   /** Asks the process to exit, by sending a last line and closing its input. */
-  public void sayGoodbye(String lastLine) {
+  public void requestExit(String lastLine) {
     expectedToEnd.set(true);
     try {
       resume();
       if (process.isAlive()) {
-        say(lastLine);
+        sendLine(lastLine);
         input.close();
       }
     } catch (IOException e) {
@@ -192,7 +192,7 @@ public final class ChildJvm {
   }
 
   /** Waits for the process to exit, and kills it after five seconds. */
-  public void awaitEnd() {
+  public void awaitExitOrKill() {
     try {
       if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly().waitFor();

@@ -48,13 +48,14 @@ public final class DatabaseProcess {
 
   public static DatabaseProcess mariaDb() throws IOException, InterruptedException {
     String advice = "install mariadb-server";
-    String installer = find("mariadb-install-db", advice);
-    String program = find("mariadbd", advice);
+    String installer = findProgramOrSkipTest("mariadb-install-db", advice);
+    String program = findProgramOrSkipTest("mariadbd", advice);
     DatabaseProcess server = new DatabaseProcess();
-    server.run(
+    server.runToCompletion(
         server.baseCommand(
             installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
-    server.serve(server.serverCommand(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
+    server.startAndAwaitReady(
+        server.serverCommand(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
     return server;
   }
 
@@ -62,7 +63,7 @@ public final class DatabaseProcess {
     String program = System.getenv("PADDOCK_MYSQL");
     if (program == null) {
       String advice = "set PADDOCK_MYSQL to MySQL's mysqld";
-      program = find("mysqld", advice);
+      program = findProgramOrSkipTest("mysqld", advice);
       Process version = new ProcessBuilder(program, "--version").start();
       assumeFalse(
           new String(version.getInputStream().readAllBytes(), UTF_8).contains("MariaDB"),
@@ -70,8 +71,8 @@ public final class DatabaseProcess {
     }
     String unsynced = "--innodb-flush-method=nosync";
     DatabaseProcess server = new DatabaseProcess();
-    server.run(server.baseCommand(program, "--initialize-insecure", unsynced));
-    server.serve(
+    server.runToCompletion(server.baseCommand(program, "--initialize-insecure", unsynced));
+    server.startAndAwaitReady(
         server.serverCommand(
             program, unsynced, "--mysqlx=OFF", "--skip-log-bin", "--performance-schema=OFF"),
         "jdbc:mysql://127.0.0.1:%d/shop?user=root&createDatabaseIfNotExist=true&sslMode=DISABLED");
@@ -85,7 +86,8 @@ public final class DatabaseProcess {
   public static DatabaseProcess pgBouncer(int postgresPort)
       throws IOException, InterruptedException {
     String named = System.getenv("PADDOCK_PGBOUNCER");
-    String program = named != null ? named : find("pgbouncer", "install pgbouncer");
+    String program =
+        named != null ? named : findProgramOrSkipTest("pgbouncer", "install pgbouncer");
     DatabaseProcess server = new DatabaseProcess();
     Path settings =
         Files.writeString(
@@ -103,7 +105,7 @@ public final class DatabaseProcess {
             ignore_startup_parameters = extra_float_digits
             """
                 .formatted(postgresPort, server.port));
-    server.serve(
+    server.startAndAwaitReady(
         // PgBouncer refuses to run as root.
         USER.equals("root")
             ? List.of(program, "-u", "nobody", settings.toString())
@@ -112,7 +114,7 @@ public final class DatabaseProcess {
     return server;
   }
 
-  static String find(String program, String advice) {
+  static String findProgramOrSkipTest(String program, String advice) {
     return Stream.concat(
             Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator)),
             Stream.of("/usr/sbin"))
@@ -153,14 +155,14 @@ public final class DatabaseProcess {
             .start();
   }
 
-  private void run(List<String> command) throws IOException, InterruptedException {
+  private void runToCompletion(List<String> command) throws IOException, InterruptedException {
     launch(command);
     if (!process().waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process().exitValue() != 0) {
       throw startupFailure(command, null);
     }
   }
 
-  private void serve(List<String> command, String urlFormat)
+  private void startAndAwaitReady(List<String> command, String urlFormat)
       throws IOException, InterruptedException {
     url = urlFormat.replace("%d", Integer.toString(port));
     launch(command);

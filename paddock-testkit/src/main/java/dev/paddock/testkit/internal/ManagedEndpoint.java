@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** A loopback proxy that makes a real Redis server behave like a managed cloud service. */
 @NullMarked
 public final class ManagedEndpoint implements AutoCloseable {
-  /** Return this from {@link #commands} to close the connection. */
+  /** Return this from {@link #commandRewriter} to close the connection. */
   public static final List<String> HANG_UP = List.of("HANG UP");
 
   private final ServerSocket listener = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
@@ -34,16 +34,16 @@ public final class ManagedEndpoint implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   /** The server port for new connections. Changing it simulates a failover through DNS. */
-  public volatile int backend;
+  public volatile int backendPort;
 
   /** Rewrites commands. An empty result drops the command. */
-  public volatile UnaryOperator<List<String>> commands = words -> words;
+  public volatile UnaryOperator<List<String>> commandRewriter = words -> words;
 
   /** Rewrites the server's replies, one socket read at a time. */
-  public volatile UnaryOperator<String> replies = chunk -> chunk;
+  public volatile UnaryOperator<String> replyRewriter = chunk -> chunk;
 
-  public ManagedEndpoint(int backend) throws IOException {
-    this.backend = backend;
+  public ManagedEndpoint(int backendPort) throws IOException {
+    this.backendPort = backendPort;
     threads.execute(this::accept);
   }
 
@@ -56,7 +56,7 @@ public final class ManagedEndpoint implements AutoCloseable {
   }
 
   /** Returns a command that the server answers with this error. */
-  public static List<String> error(String text) {
+  public static List<String> commandFailingWith(String text) {
     return List.of("EVAL", "return {err = ARGV[1]}", "0", text);
   }
 
@@ -65,14 +65,16 @@ public final class ManagedEndpoint implements AutoCloseable {
     if (words.get(0).equals("EVAL")) {
       words.set(1, rewrite.apply(words.get(1)));
     }
-    return words.get(0).equals("EVALSHA") ? error("NOSCRIPT No matching script") : words;
+    return words.get(0).equals("EVALSHA")
+        ? commandFailingWith("NOSCRIPT No matching script")
+        : words;
   }
 
   /** Answers TIME with integers, in scripts too, as Dragonfly does. */
   public void timeAsIntegers() {
     String time =
         "(function(now) return {tonumber(now[1]), tonumber(now[2])} end)(redis.call('TIME'))";
-    commands =
+    commandRewriter =
         words ->
             words.get(0).equals("TIME")
                 ? List.of("EVAL", "return " + time, "0")
@@ -81,23 +83,26 @@ public final class ManagedEndpoint implements AutoCloseable {
 
   /** Makes every SCAN inside a script return no keys, as if the script ran on an empty shard. */
   public void hideKeysFromScripts() {
-    commands =
+    commandRewriter =
         words -> withScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
   }
 
   /** Reports another version in INFO, such as {@code 6.0}. */
   public void reportVersion(String version) {
-    replies = chunk -> chunk.replaceAll("redis_version:\\d\\.\\d", "redis_version:" + version);
+    replyRewriter =
+        chunk -> chunk.replaceAll("redis_version:\\d\\.\\d", "redis_version:" + version);
   }
 
   /** Stops forwarding on the current connections without closing them, as a NAT gateway may. */
-  public void forget() {
-    sessions.forEach(session -> session.replacement = List.of());
+  public void blackHoleConnections() {
+    sessions.forEach(session -> session.replacementCommand = List.of());
   }
 
   /** Answers NOAUTH on the current connections. */
   public void expireCredentials() {
-    sessions.forEach(session -> session.replacement = error("NOAUTH Authentication required."));
+    sessions.forEach(
+        session ->
+            session.replacementCommand = commandFailingWith("NOAUTH Authentication required."));
   }
 
   public void disconnect() {
@@ -126,8 +131,8 @@ public final class ManagedEndpoint implements AutoCloseable {
 
   private final class Session {
     final Socket client;
-    final Socket server = new Socket(InetAddress.getLoopbackAddress(), backend);
-    volatile @Nullable List<String> replacement;
+    final Socket server = new Socket(InetAddress.getLoopbackAddress(), backendPort);
+    volatile @Nullable List<String> replacementCommand;
 
     Session(Socket client) throws IOException {
       this.client = client;
@@ -140,11 +145,11 @@ public final class ManagedEndpoint implements AutoCloseable {
         InputStream in = new BufferedInputStream(client.getInputStream());
         while (true) {
           List<String> words = new ArrayList<>();
-          for (int count = length(in); count > 0; count--) {
-            words.add(new String(in.readNBytes(length(in)), ISO_8859_1));
+          for (int count = readLengthLine(in); count > 0; count--) {
+            words.add(new String(in.readNBytes(readLengthLine(in)), ISO_8859_1));
             in.skipNBytes(2);
           }
-          words = replacement == null ? commands.apply(words) : replacement;
+          words = replacementCommand == null ? commandRewriter.apply(words) : replacementCommand;
           if (words.equals(HANG_UP)) {
             close();
             return;
@@ -162,10 +167,13 @@ public final class ManagedEndpoint implements AutoCloseable {
       try {
         byte[] chunk = new byte[16 * 1024];
         for (int count; (count = server.getInputStream().read(chunk)) > 0; ) {
-          if (replacement == null || !replacement.isEmpty()) {
+          if (replacementCommand == null || !replacementCommand.isEmpty()) {
             client
                 .getOutputStream()
-                .write(replies.apply(new String(chunk, 0, count, ISO_8859_1)).getBytes(ISO_8859_1));
+                .write(
+                    replyRewriter
+                        .apply(new String(chunk, 0, count, ISO_8859_1))
+                        .getBytes(ISO_8859_1));
           }
         }
         close();
@@ -184,7 +192,7 @@ public final class ManagedEndpoint implements AutoCloseable {
     }
   }
 
-  private static int length(InputStream in) throws IOException {
+  private static int readLengthLine(InputStream in) throws IOException {
     StringBuilder line = new StringBuilder();
     for (int c = in.read(); c != '\n'; c = in.read()) {
       if (c < 0) {

@@ -41,9 +41,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 @SuppressWarnings("NullAway.Init") // JUnit's lifecycle methods set the fields.
 public abstract class TransportFaultsSuite<T extends RedisTransport> {
-  protected static final byte[] K = bytes("k");
-  protected static final byte[][] KEY = {K};
-  protected static final byte[][] NONE = {};
+  protected static final byte[] TEST_KEY = bytes("k");
+  protected static final byte[][] SCRIPT_KEYS = {TEST_KEY};
+  protected static final byte[][] EMPTY_ARRAY = {};
   protected static final byte[] INCR = bytes("return {tostring(redis.call('INCR', KEYS[1]))}");
 
   protected static RedisServerProcess server;
@@ -57,7 +57,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   protected abstract T open(StoreOptions options);
 
   /** Returns how many commands of {@link #transport} await a reply. */
-  protected abstract int pending();
+  protected abstract int pendingCommandCount();
 
   @BeforeAll
   static void start() {
@@ -90,7 +90,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   }
 
   protected final String counter() {
-    Object reply = server.console().command("GET", K);
+    Object reply = server.console().command("GET", TEST_KEY);
     return reply instanceof byte[] bytes ? String.valueOf(text(bytes)) : "0";
   }
 
@@ -102,10 +102,11 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
 
   @Test
   final void requestLost_withItsConnection_isSentAgain() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleUp(true);
-    CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
-    CompletableFuture<byte @Nullable []> read = transport.get(K).toCompletableFuture();
+    CompletableFuture<List<byte[]>> reply =
+        transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
+    CompletableFuture<byte @Nullable []> read = transport.get(TEST_KEY).toCompletableFuture();
     assertThat(counter()).isEqualTo("0");
     proxy.healByReset();
 
@@ -116,9 +117,10 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
 
   @Test
   final void replyLost_withItsConnection_isAskedForAgain() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleDown(true);
-    CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
+    CompletableFuture<List<byte[]>> reply =
+        transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
     until(() -> counter().equals("1"));
     assertThat(reply).isNotDone();
     proxy.healByCut();
@@ -129,11 +131,11 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
 
   @Test
   final void pausedServer_repliesAfterResuming() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     server.pause();
     CompletableFuture<List<byte[]>> reply;
     try {
-      reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
+      reply = transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
       assertThat(reply).isNotDone();
     } finally {
       server.resume();
@@ -145,16 +147,16 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   @Test
   @Tag("full")
   final void pausedServer_underLoad_limitsPendingCommands() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     server.pause();
     List<CompletableFuture<byte @Nullable []>> open = new ArrayList<>();
     List<CompletableFuture<byte @Nullable []>> refused = new ArrayList<>();
     try {
       for (int i = 0; i < ConnectionPolicy.MAX_PENDING + 1000; i++) {
-        CompletableFuture<byte @Nullable []> read = transport.get(K).toCompletableFuture();
+        CompletableFuture<byte @Nullable []> read = transport.get(TEST_KEY).toCompletableFuture();
         (i < ConnectionPolicy.MAX_PENDING ? open : refused).add(read);
       }
-      assertThat(pending()).isEqualTo(ConnectionPolicy.MAX_PENDING);
+      assertThat(pendingCommandCount()).isEqualTo(ConnectionPolicy.MAX_PENDING);
       for (CompletableFuture<byte @Nullable []> each : refused) {
         assertThat(each).isCompletedExceptionally();
       }
@@ -166,20 +168,20 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     for (CompletableFuture<byte @Nullable []> each : open) {
       assertThat(get(each)).isNull();
     }
-    assertThat(pending()).isZero();
+    assertThat(pendingCommandCount()).isZero();
   }
 
   @Test
   final void largeValues_inBothDirections_arrive() throws Exception {
-    assertThat(get(transport.get(K))).isNull();
+    assertThat(get(transport.get(TEST_KEY))).isNull();
     byte[] large = new byte[8 * 1024 * 1024];
     large[large.length - 1] = 7;
     byte[] set = bytes("redis.call('SET', KEYS[1], ARGV[1]) return {}");
-    get(transport.eval(set, KEY, new byte[][] {large}));
+    get(transport.eval(set, SCRIPT_KEYS, new byte[][] {large}));
     List<CompletableFuture<byte @Nullable []>> reads =
-        Stream.generate(() -> transport.get(K).toCompletableFuture()).limit(5).toList();
+        Stream.generate(() -> transport.get(TEST_KEY).toCompletableFuture()).limit(5).toList();
 
-    assertThat(get(transport.getHere(K))).isEqualTo(large);
+    assertThat(get(transport.getHere(TEST_KEY))).isEqualTo(large);
     for (CompletableFuture<byte @Nullable []> read : reads) {
       assertThat(get(read)).isEqualTo(large);
     }

@@ -18,13 +18,14 @@ import org.jspecify.annotations.Nullable;
 /** Shared timeouts and helpers for the tests of Redis clients on real servers. */
 @NullMarked
 public final class Transports {
-  public static final Duration LIMIT = Duration.ofSeconds(30);
+  public static final Duration TEST_TIMEOUT = Duration.ofSeconds(30);
 
   /** Timeouts that a slow machine does not reach. */
-  public static final StoreOptions OPTIONS = new StoreOptions(LIMIT, LIMIT);
+  public static final StoreOptions OPTIONS = new StoreOptions(TEST_TIMEOUT, TEST_TIMEOUT);
 
   /** A short command timeout, for tests that wait for it to expire. */
-  public static final StoreOptions IMPATIENT = new StoreOptions(LIMIT, Duration.ofSeconds(1));
+  public static final StoreOptions SHORT_TIMEOUT_OPTIONS =
+      new StoreOptions(TEST_TIMEOUT, Duration.ofSeconds(1));
 
   private Transports() {}
 
@@ -37,7 +38,7 @@ public final class Transports {
   }
 
   public static <T extends @Nullable Object> T get(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+    return stage.toCompletableFuture().get(TEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   public static Throwable failure(CompletionStage<?> stage) throws Exception {
@@ -49,11 +50,11 @@ public final class Transports {
   }
 
   public static void until(Callable<Boolean> condition) {
-    long deadline = System.nanoTime() + LIMIT.toNanos();
+    long deadline = System.nanoTime() + TEST_TIMEOUT.toNanos();
     try {
       while (!condition.call()) {
         if (System.nanoTime() - deadline > 0) {
-          throw new AssertionError("the condition was not met within " + LIMIT);
+          throw new AssertionError("the condition was not met within " + TEST_TIMEOUT);
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
       }

@@ -25,7 +25,9 @@ public final class Twemproxy implements AutoCloseable {
   public Twemproxy(int backend, Path folder) throws IOException {
     String named = System.getenv("PADDOCK_TWEMPROXY");
     String program =
-        named != null ? named : DatabaseProcess.find("nutcracker", "install nutcracker");
+        named != null
+            ? named
+            : DatabaseProcess.findProgramOrSkipTest("nutcracker", "install nutcracker");
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
     }

@@ -4,7 +4,7 @@
  */
 package dev.paddock.compatibility;
 
-import static dev.paddock.internal.claim.ChangeLog.NOBODY;
+import static dev.paddock.internal.claim.ChangeLog.ANONYMOUS_WRITER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -58,7 +58,8 @@ final class OutboxBesideReleaseIT {
   }
 
   private boolean isUnchanged(String subject, long sinceNanos) {
-    return log.isUnchanged(List.of(subject.getBytes(UTF_8)), sinceNanos, NOBODY, null).join();
+    return log.isUnchanged(List.of(subject.getBytes(UTF_8)), sinceNanos, ANONYMOUS_WRITER, null)
+        .join();
   }
 
   private long now() {
@@ -82,7 +83,7 @@ final class OutboxBesideReleaseIT {
     expireLastCheck();
     released('R', "theirs");
     expireLastCheck();
-    log.record("ours".getBytes(UTF_8), NOBODY, null).join();
+    log.record("ours".getBytes(UTF_8), ANONYMOUS_WRITER, null).join();
     expireLastCheck();
 
     assertThat(released('Q', "ours")).isGreaterThan(start);

@@ -4,7 +4,7 @@
  */
 package dev.paddock.clients;
 
-import static dev.paddock.testkit.internal.ManagedEndpoint.error;
+import static dev.paddock.testkit.internal.ManagedEndpoint.commandFailingWith;
 import static dev.paddock.testkit.internal.ManagedEndpoint.withScript;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -75,7 +75,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   void proxyThatHangsUpOnAScriptWithoutAKey_works() {
-    endpoint.commands =
+    endpoint.commandRewriter =
         words ->
             words.get(0).startsWith("EVAL") && words.get(2).equals("0")
                 ? ManagedEndpoint.HANG_UP
@@ -100,12 +100,12 @@ final class ManagedServiceIT extends ClientSuite {
   @Test
   void demotedPrimary_isLeftAfterOneFailedWrite() {
     RedisServerProcess old = closing(RedisServerProcess.start());
-    endpoint.backend = old.port();
+    endpoint.backendPort = old.port();
     Cache<String, String> cache = cache(endpoint.uri()).build();
     LeaseLock lock = lock(endpoint.uri());
     assertCaches(cache, "k");
 
-    endpoint.backend = server.port();
+    endpoint.backendPort = server.port();
     old.console().command("REPLICAOF", "127.0.0.1", server.port());
 
     assertThat(failuresOf(key -> cache.put("k", "new"))).isLessThanOrEqualTo(1);
@@ -116,7 +116,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   void endpointThatLagsBehindAFailover_isRetriedAfterTwoSeconds() {
-    endpoint.backend =
+    endpoint.backendPort =
         closing(RedisServerProcess.start("--replicaof", "127.0.0.1", "" + server.port())).port();
     ManualClock clock = closing(new ManualClock());
     FillStore store = client.store(endpoint.uri()).open(clock, new StoreOptions(LIMIT, LIMIT));
@@ -130,7 +130,7 @@ final class ManagedServiceIT extends ClientSuite {
                 .join();
     assertThat(List.of(write.get(), write.get())).containsOnly(false);
 
-    endpoint.backend = server.port();
+    endpoint.backendPort = server.port();
     assertThat(List.of(write.get(), write.get())).containsOnly(false);
     clock.advance(Duration.ofSeconds(2));
 
@@ -179,7 +179,7 @@ final class ManagedServiceIT extends ClientSuite {
     until(() -> cache.get("k", key -> "v") != null && !subscribers().isEmpty());
     List<String> dropped = subscribers();
 
-    endpoint.forget();
+    endpoint.blackHoleConnections();
 
     CompletableFuture<Integer> leases =
         CompletableFuture.supplyAsync(() -> timeoutsOf(name -> lock.tryAcquire(name, LEASE)));
@@ -230,18 +230,18 @@ final class ManagedServiceIT extends ClientSuite {
   @Test
   void proxyWithoutAdministrativeCommands_works() {
     Set<String> missing = Set.of("HELLO", "INFO", "CLIENT", "CONFIG", "SUBSCRIBE");
-    endpoint.commands =
-        words -> missing.contains(words.get(0)) ? error("ERR unknown command") : words;
+    endpoint.commandRewriter =
+        words -> missing.contains(words.get(0)) ? commandFailingWith("ERR unknown command") : words;
 
     assertWorks(endpoint.uri());
   }
 
   @Test
   void timeRefusedInScripts_isNamedAtConnect() {
-    endpoint.commands =
+    endpoint.commandRewriter =
         words ->
             words.get(0).equals("EVAL") && words.get(2).equals("0")
-                ? error("ERR scripts need a key")
+                ? commandFailingWith("ERR scripts need a key")
                 : withScript(words, lua -> lua.replace("('TIME')", "('MULTI')"));
 
     assertRefused(endpoint.uri(), "refuses TIME in scripts");
@@ -249,8 +249,9 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   void disabledScripting_isNamedAtConnect() {
-    endpoint.commands =
-        words -> words.get(0).startsWith("EVAL") ? error("ERR unknown command") : words;
+    endpoint.commandRewriter =
+        words ->
+            words.get(0).startsWith("EVAL") ? commandFailingWith("ERR unknown command") : words;
 
     assertRefused(endpoint.uri(), "does not support EVAL");
   }
@@ -280,7 +281,7 @@ final class ManagedServiceIT extends ClientSuite {
      end
      local redis = {call = sharded(real.call), pcall = sharded(real.pcall)}
      """;
-    endpoint.commands = words -> withScript(words, lua -> sharded + lua);
+    endpoint.commandRewriter = words -> withScript(words, lua -> sharded + lua);
     until(() -> subscribers().isEmpty());
     Cache<String, String> writer = cache(endpoint.uri()).build();
     Cache<String, String> reader =

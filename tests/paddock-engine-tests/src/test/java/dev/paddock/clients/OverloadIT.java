@@ -85,7 +85,7 @@ final class OverloadIT extends ClientSuite {
     closing(store::close);
     Semaphore chunks = new Semaphore(0);
     closing(() -> chunks.release(1 << 20));
-    endpoint.replies =
+    endpoint.replyRewriter =
         chunk -> {
           chunks.acquireUninterruptibly();
           return chunk;
@@ -116,7 +116,7 @@ final class OverloadIT extends ClientSuite {
     closing(store::close);
     assertThat(store.read(StoreKey.of(bytes("last")))).succeedsWithin(LIMIT);
     // Jedis opens more connections for these reads, and an answer to their handshake is progress.
-    endpoint.commands = words -> List.of();
+    endpoint.commandRewriter = words -> List.of();
     closing(endpoint); // Before the store, which would wait for those handshakes.
     List<StoreKey> keys =
         IntStream.range(0, count).mapToObj(i -> StoreKey.of(bytes("k" + i))).toList();

@@ -49,7 +49,7 @@ final class RouterTest implements Router.Servers<String> {
   }
 
   @Override
-  public boolean isVersion7() {
+  public boolean isAtLeastVersion7() {
     return version7;
   }
 

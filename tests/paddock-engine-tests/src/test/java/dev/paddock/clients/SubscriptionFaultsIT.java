@@ -36,7 +36,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
   }
 
   private void onSubscribe(Supplier<List<String>> instead) {
-    endpoint.commands = words -> words.get(0).equals("SUBSCRIBE") ? instead.get() : words;
+    endpoint.commandRewriter = words -> words.get(0).equals("SUBSCRIBE") ? instead.get() : words;
   }
 
   private Cache<String, String> nearCache() {
@@ -64,7 +64,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
     assertThat(Duration.ofNanos(attempts.get(7) - attempts.get(0)))
         .isGreaterThan(Duration.ofSeconds(1));
     assertThat(warnings.containing("Cannot keep a pub/sub connection")).hasSize(1);
-    endpoint.commands = words -> words;
+    endpoint.commandRewriter = words -> words;
     until(this::isSubscribed);
   }
 
@@ -74,7 +74,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
     onSubscribe(
         () -> {
           refusals.incrementAndGet();
-          return ManagedEndpoint.error(OOM);
+          return ManagedEndpoint.commandFailingWith(OOM);
         });
     nearCache();
     until(() -> refusals.get() >= 2);
@@ -94,11 +94,11 @@ final class SubscriptionFaultsIT extends ClientSuite {
     onSubscribe(
         () -> {
           refusals.incrementAndGet();
-          return ManagedEndpoint.error(OOM);
+          return ManagedEndpoint.commandFailingWith(OOM);
         });
     endpoint.disconnect();
     until(() -> refusals.get() >= 1 && !isSubscribed());
-    endpoint.commands = words -> words;
+    endpoint.commandRewriter = words -> words;
 
     until(this::isSubscribed);
   }

@@ -41,7 +41,7 @@ final class AdoptedOutageTest {
 
   private void timeOut(int times) {
     for (int i = 0; i < times; i++) {
-      circuit.timedOut(
+      circuit.recordTimeout(
           timeout,
           () -> {
             probes.add(new CompletableFuture<>());
@@ -163,15 +163,15 @@ final class AdoptedOutageTest {
   @Test
   void breaker_opensAfterThreeTimeoutsInARow_forThatShardOnly() {
     timeOut(2);
-    circuit.answered();
+    circuit.recordReply();
     timeOut(2);
-    circuit.failed(new IllegalStateException("secret"));
-    assertThat(circuit.openedBy()).isNull();
+    circuit.recordFailure(new IllegalStateException("secret"));
+    assertThat(circuit.lastTimeoutIfOpen()).isNull();
 
     timeOut(1);
 
-    assertThat(circuit.openedBy()).isSameAs(timeout);
-    assertThat(a.coordinator.circuit(bytes("k"), 1).openedBy()).isNull();
+    assertThat(circuit.lastTimeoutIfOpen()).isSameAs(timeout);
+    assertThat(a.coordinator.circuit(bytes("k"), 1).lastTimeoutIfOpen()).isNull();
     assertThat(a.node.paddock.problems())
         .extracting(CacheProblem::kind)
         .containsExactly(CacheProblem.Kind.STORE_UNAVAILABLE);
@@ -186,15 +186,15 @@ final class AdoptedOutageTest {
     probes.get(0).complete(false);
     fleet.advance(ofSeconds(1));
     assertThat(probes).hasSize(2);
-    assertThat(circuit.openedBy()).isNotNull();
+    assertThat(circuit.lastTimeoutIfOpen()).isNotNull();
 
     probes.get(1).complete(true);
 
-    assertThat(circuit.openedBy()).isNull();
+    assertThat(circuit.lastTimeoutIfOpen()).isNull();
     assertThat(a.node.events(CacheEvent.BreakerChanged.class))
         .extracting(CacheEvent.BreakerChanged::open)
         .containsExactly(true, false);
-    circuit.answered();
+    circuit.recordReply();
     assertThat(a.node.paddock.problems()).isEmpty();
     fleet.assertAtRest();
     assertThat(probes).hasSize(2);
@@ -207,7 +207,7 @@ final class AdoptedOutageTest {
     assertThat(circuit.callersIgnoreReadErrors()).isFalse();
     circuit.onReadErrorIgnored();
     assertThat(circuit.callersIgnoreReadErrors()).isTrue();
-    circuit.answered();
+    circuit.recordReply();
     timeOut(3);
     assertThat(circuit.callersIgnoreReadErrors()).isFalse();
   }
@@ -219,6 +219,6 @@ final class AdoptedOutageTest {
       a.fill(a.grant("k" + key), "v");
     }
     assertThat(a.node.events(CacheEvent.BreakerChanged.class)).hasSize(1);
-    assertThat(circuit.openedBy()).isNull();
+    assertThat(circuit.lastTimeoutIfOpen()).isNull();
   }
 }

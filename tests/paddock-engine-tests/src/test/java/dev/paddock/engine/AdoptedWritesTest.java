@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class AdoptedWritesTest {
   private static final String K = "c::k";
   private static final String ALL = "c::*";
-  private static final String SIGNALLED = KeyRange.SIGNAL + K;
+  private static final String SIGNALLED = KeyRange.SIGNAL_PREFIX + K;
   private static final Duration RECOVERY = Duration.ofSeconds(2);
 
   private final Fleet fleet = new Fleet();
@@ -96,7 +96,7 @@ final class AdoptedWritesTest {
     }
 
     @Override
-    protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+    protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
       return run(
           () -> {
             List<?> found = (List<?>) fleet.redis.command("KEYS", pattern);
@@ -385,7 +385,7 @@ final class AdoptedWritesTest {
   })
   void writeOnOneRoute_stopsLoadsOnTheOther(String write, boolean direct) {
     redis.direct = direct;
-    String route = direct ? "" : KeyRange.SIGNAL;
+    String route = direct ? "" : KeyRange.SIGNAL_PREFIX;
     String loaded = direct ? SIGNALLED : K;
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     for (AdoptedNode loader : List.of(a, b)) {

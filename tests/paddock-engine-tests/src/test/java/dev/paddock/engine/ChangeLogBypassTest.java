@@ -4,7 +4,7 @@
  */
 package dev.paddock.engine;
 
-import static dev.paddock.internal.claim.ChangeLog.NOBODY;
+import static dev.paddock.internal.claim.ChangeLog.ANONYMOUS_WRITER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -42,7 +42,7 @@ final class ChangeLogBypassTest {
 
   @BeforeEach
   void createLog() {
-    await(log.record(SUBJECT, NOBODY, TARGET));
+    await(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET));
   }
 
   @AfterEach
@@ -60,7 +60,7 @@ final class ChangeLogBypassTest {
   }
 
   private boolean isUnchanged(ChangeLog client, long since) {
-    return await(client.isUnchanged(List.of(SUBJECT), since, NOBODY, TARGET));
+    return await(client.isUnchanged(List.of(SUBJECT), since, ANONYMOUS_WRITER, TARGET));
   }
 
   private void onlyTheLog(RequestFate fate) {
@@ -73,22 +73,22 @@ final class ChangeLogBypassTest {
     long before = now();
     onlyTheLog(silent ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT);
 
-    await(log.record(SUBJECT, NOBODY, TARGET));
+    await(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET));
 
     assertThat(Duration.ofNanos(env.nanoTime() - before)).isLessThan(Duration.ofMillis(500));
     assertThat(log.isAvailable()).isFalse();
-    assertThat(log.record(SUBJECT, NOBODY, TARGET)).isCompleted();
-    assertThat(log.isUnchanged(List.of(SUBJECT), before, NOBODY, TARGET))
+    assertThat(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET)).isCompleted();
+    assertThat(log.isUnchanged(List.of(SUBJECT), before, ANONYMOUS_WRITER, TARGET))
         .isCompletedWithValue(true);
   }
 
   @Test
   void logThatReturns_vouchesForNoReaderFromBefore_inAnyProcess() {
     onlyTheLog(RequestFate.LOST_REQUEST);
-    await(log.record(SUBJECT, NOBODY, TARGET));
+    await(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET));
     env.advance(Duration.ofMinutes(1));
     long during = now();
-    await(log.record(SUBJECT, NOBODY, TARGET));
+    await(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET));
 
     onlyTheLog(RequestFate.DELIVERED);
     env.advance(Duration.ofSeconds(6));
@@ -104,7 +104,7 @@ final class ChangeLogBypassTest {
     AtomicBoolean refusing = new AtomicBoolean();
     ChangeLog starting = ChangeLog.open(fleet.newProcess(), false, failure -> refusing.get());
     onlyTheLog(RequestFate.NOT_SENT);
-    await(starting.isUnchanged(List.of(SUBJECT), now(), NOBODY, null));
+    await(starting.isUnchanged(List.of(SUBJECT), now(), ANONYMOUS_WRITER, null));
     assertThat(starting.isAvailable()).isTrue();
 
     refusing.set(true);
@@ -118,7 +118,7 @@ final class ChangeLogBypassTest {
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
 
-    assertThatThrownBy(() -> await(log.record(SUBJECT, NOBODY, TARGET)))
+    assertThatThrownBy(() -> await(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET)))
         .hasCauseInstanceOf(StoreException.class);
     assertThat(isUnchanged(log, before)).isFalse();
     assertThat(log.isAvailable()).isTrue();
@@ -128,7 +128,7 @@ final class ChangeLogBypassTest {
   void outageThatEndsJustAfterTheRequest_stillGetsTheLogsAnswer() {
     long before = now();
     env.advance(Duration.ofMillis(20));
-    await(other.record(SUBJECT, NOBODY, null));
+    await(other.record(SUBJECT, ANONYMOUS_WRITER, null));
     AtomicBoolean down = new AtomicBoolean(true);
     redis.setInterceptor(
         request -> down.getAndSet(false) ? RequestFate.NOT_SENT : RequestFate.DELIVERED);
@@ -143,7 +143,7 @@ final class ChangeLogBypassTest {
     onlyTheLog(RequestFate.DELIVERED.delayed(Duration.ofMillis(150), Duration.ZERO));
     List<CompletableFuture<?>> queue = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
-      queue.add(log.record(SUBJECT, NOBODY, null));
+      queue.add(log.record(SUBJECT, ANONYMOUS_WRITER, null));
     }
 
     assertThat(isUnchanged(log, before)).isFalse();

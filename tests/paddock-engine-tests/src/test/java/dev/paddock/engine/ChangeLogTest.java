@@ -4,7 +4,7 @@
  */
 package dev.paddock.engine;
 
-import static dev.paddock.internal.claim.ChangeLog.NOBODY;
+import static dev.paddock.internal.claim.ChangeLog.ANONYMOUS_WRITER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -39,7 +39,7 @@ final class ChangeLogTest {
 
   @BeforeEach
   void createLog() {
-    record(there, "first", NOBODY);
+    record(there, "first", ANONYMOUS_WRITER);
   }
 
   @AfterEach
@@ -68,54 +68,54 @@ final class ChangeLogTest {
   @Test
   void change_countsForItsKeyAndForEarlierReadersOnly() {
     long before = now();
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
 
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
-    assertThat(isUnchanged("b", before, NOBODY)).isTrue();
-    assertThat(isUnchanged("a", now(), NOBODY)).isTrue();
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
+    assertThat(isUnchanged("b", before, ANONYMOUS_WRITER)).isTrue();
+    assertThat(isUnchanged("a", now(), ANONYMOUS_WRITER)).isTrue();
   }
 
   @Test
   void serverClockRunsAlmostOnePercentFast_changeStillCounts() {
     long before = now();
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
     env.advance(Duration.ofSeconds(10));
     redis.stepClock(Duration.ofMillis(90));
 
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
   }
 
   @Test
   void changeRecordedByThisProcess_precedesAReaderThatBeginsRightAfterIt_howeverLongItRuns() {
-    record(here, "a", NOBODY);
+    record(here, "a", ANONYMOUS_WRITER);
     env.advance(Duration.ofNanos(1_000));
     long since = env.nanoTime();
     env.advance(Duration.ofSeconds(10));
-    record(here, "b", NOBODY);
+    record(here, "b", ANONYMOUS_WRITER);
 
-    assertThat(isUnchanged("a", since, NOBODY)).isTrue();
+    assertThat(isUnchanged("a", since, ANONYMOUS_WRITER)).isTrue();
   }
 
   @Test
   void logCreatedByThisProcess_precedesAReaderThatBeginsRightAfterIt_howeverLongItRuns() {
     redis.command("DEL", "pdk:outbox:changes");
-    assertThat(isUnchanged("a", now(), NOBODY)).isFalse();
+    assertThat(isUnchanged("a", now(), ANONYMOUS_WRITER)).isFalse();
     env.advance(Duration.ofNanos(1_000));
     long since = env.nanoTime();
     env.advance(Duration.ofSeconds(10));
 
-    assertThat(isUnchanged("a", since, NOBODY)).isTrue();
+    assertThat(isUnchanged("a", since, ANONYMOUS_WRITER)).isTrue();
   }
 
   @Test
   void serverClockSetBack_changeWithTheTimeOfAnOwnChangeStillCounts() {
-    record(here, "a", NOBODY);
+    record(here, "a", ANONYMOUS_WRITER);
     long since = now();
     redis.stepClock(Duration.ofSeconds(-1));
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
     env.advance(Duration.ofSeconds(2));
 
-    assertThat(isUnchanged("a", since, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", since, ANONYMOUS_WRITER)).isFalse();
   }
 
   @Test
@@ -124,7 +124,7 @@ final class ChangeLogTest {
     record(here, "a", 7);
     record(here, "a", 7);
     assertThat(isUnchanged("a", start, 7)).isTrue();
-    assertThat(isUnchanged("a", start, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", start, ANONYMOUS_WRITER)).isFalse();
 
     record(there, "a", 7);
     record(here, "a", 7);
@@ -136,39 +136,39 @@ final class ChangeLogTest {
   void restartFromASnapshot_changesEveryKeyForEarlierReaders() {
     long before = now();
     InMemoryRedis.Saved snapshot = redis.save();
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
     env.advance(Duration.ofSeconds(1));
     redis.restart(snapshot);
 
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
-    assertThat(isUnchanged("a", now(), NOBODY)).isTrue();
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
+    assertThat(isUnchanged("a", now(), ANONYMOUS_WRITER)).isTrue();
   }
 
   @Test
   void evictedLog_changesEveryKeyForEarlierReaders() {
     long before = now();
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
     redis.command("DEL", "pdk:outbox:changes");
 
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
   }
 
   @Tag("ci")
   @Test
   void fullLog_forgetsItsOldestChanges_andRefusesOnlyReadersOlderThanThose() {
     long before = now();
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
     long between = now();
     env.advance(STEP);
     List<CompletableFuture<?>> changes = new ArrayList<>();
     for (int i = 0; i < 16_384; i++) {
-      changes.add(there.record(("key" + i).getBytes(UTF_8), NOBODY, null));
+      changes.add(there.record(("key" + i).getBytes(UTF_8), ANONYMOUS_WRITER, null));
     }
     await(CompletableFuture.allOf(changes.toArray(CompletableFuture[]::new)).thenApply(all -> 1));
 
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
-    assertThat(isUnchanged("a", between, NOBODY)).isTrue();
-    assertThat(isUnchanged("key0", between, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
+    assertThat(isUnchanged("a", between, ANONYMOUS_WRITER)).isTrue();
+    assertThat(isUnchanged("key0", between, ANONYMOUS_WRITER)).isFalse();
     assertThat((Long) redis.command("HLEN", "pdk:outbox:changes")).isEqualTo(2 * 16_384 + 5L);
     assertThat(redis.commandCounts().get("EVALSHA")).as("batches").isLessThan(100L);
   }
@@ -177,10 +177,10 @@ final class ChangeLogTest {
   void fullRedis_stillRecords() {
     long before = now();
     redis.setOutOfMemory(true);
-    record(there, "a", NOBODY);
+    record(there, "a", ANONYMOUS_WRITER);
 
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
-    assertThat(isUnchanged("b", before, NOBODY)).isTrue();
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
+    assertThat(isUnchanged("b", before, ANONYMOUS_WRITER)).isTrue();
   }
 
   @Test
@@ -189,11 +189,12 @@ final class ChangeLogTest {
     env.advance(Duration.ofSeconds(1));
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
-    assertThatThrownBy(() -> record(here, "a", NOBODY)).hasMessageContaining("did not reply");
-    assertThat(isUnchanged("b", before, NOBODY)).isFalse();
+    assertThatThrownBy(() -> record(here, "a", ANONYMOUS_WRITER))
+        .hasMessageContaining("did not reply");
+    assertThat(isUnchanged("b", before, ANONYMOUS_WRITER)).isFalse();
 
     redis.setInterceptor(request -> RequestFate.DELIVERED);
-    assertThat(isUnchanged("b", before, NOBODY)).isTrue();
+    assertThat(isUnchanged("b", before, ANONYMOUS_WRITER)).isTrue();
     assertThat(here.isAvailable()).isTrue();
   }
 
@@ -228,7 +229,8 @@ final class ChangeLogTest {
         long since = env.nanoTime() - Duration.ofMillis(random.nextInt(600)).toNanos();
         boolean changed =
             confirmed.stream().anyMatch(each -> each.key == key && each.begunNanos - since >= 0);
-        if (await(here.isUnchanged(List.of(new byte[] {(byte) key}), since, NOBODY, null))) {
+        if (await(
+            here.isUnchanged(List.of(new byte[] {(byte) key}), since, ANONYMOUS_WRITER, null))) {
           assertThat(changed).as("seed %d, step %d", seed, step).isFalse();
           stored++;
         }

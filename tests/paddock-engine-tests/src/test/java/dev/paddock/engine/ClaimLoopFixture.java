@@ -121,7 +121,7 @@ abstract class ClaimLoopFixture {
     }
 
     @Override
-    public SharingScope reach() {
+    public SharingScope sharingScope() {
       return reach;
     }
 

@@ -36,7 +36,7 @@ final class RefreshingCallerTest {
 
   private record Key(Cache<?, ?> engine, String id) implements AppKey<String> {
     @Override
-    public SharingScope reach() {
+    public SharingScope sharingScope() {
       return SharingScope.FLEET;
     }
 

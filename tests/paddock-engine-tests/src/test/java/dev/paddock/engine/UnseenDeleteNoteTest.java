@@ -44,12 +44,12 @@ final class UnseenDeleteNoteTest {
   void unseenDeletes_ofOneCache_areLoggedOnce_onOneLineWithoutTheKey() {
     app.fill(app.grant("never deleted"), "value");
     assertThat(log).isEmpty();
-    assertThat(app.coordinator.unseenDeleteNote()).isNull();
+    assertThat(app.coordinator.unseenDeleteMessage()).isNull();
 
     loadAfterDelete(app, "user:ann");
     loadAfterDelete(app, "user:bob");
 
-    assertThat(log).containsExactly("INFO Cache adopted: " + app.coordinator.unseenDeleteNote());
+    assertThat(log).containsExactly("INFO Cache adopted: " + app.coordinator.unseenDeleteMessage());
     assertThat(log.get(0))
         .hasLineCount(1)
         .contains("transactions now load it for themselves")
@@ -76,6 +76,6 @@ final class UnseenDeleteNoteTest {
     loadAfterDelete(decided, "1");
 
     assertThat(log).isEmpty();
-    assertThat(decided.coordinator.unseenDeleteNote()).isNull();
+    assertThat(decided.coordinator.unseenDeleteMessage()).isNull();
   }
 }

@@ -375,11 +375,11 @@ final class UnseenDeleteTest {
   @EnumSource(ConfirmLoads.class)
   void signal_leavesNoReceiptAndAnswersItsWaiters(ConfirmLoads setting) {
     use(setting);
-    fill(a.grant(KeyRange.SIGNAL + "alone"), "");
+    fill(a.grant(KeyRange.SIGNAL_PREFIX + "alone"), "");
     assertThat(ownKeys()).as("the signal").isOne();
 
-    Grant grant = a.grant(KeyRange.SIGNAL + "k");
-    Claim waiter = a.claim(KeyRange.SIGNAL + "k");
+    Grant grant = a.grant(KeyRange.SIGNAL_PREFIX + "k");
+    Claim waiter = a.claim(KeyRange.SIGNAL_PREFIX + "k");
     fill(grant, "");
 
     assertThat(a.value(waiter)).isEmpty();

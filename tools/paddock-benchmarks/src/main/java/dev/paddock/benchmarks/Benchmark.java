@@ -131,7 +131,7 @@ enum Benchmark {
       case LEASE -> LockBenchmarks.measure(testbed);
       case CONTENTION -> Contention.measure(testbed);
       case SPRING -> SpringAdoption.measure(testbed);
-      case SPRING_MISS, SPRING_COST -> testbed.springCalls(this);
+      case SPRING_MISS, SPRING_COST -> testbed.springCostResults(this);
       case SPRING_MIX -> SpringMix.measure(testbed);
       case SPRING_CLEAR -> SpringClears.measure(testbed);
       case SPRING_DELETE -> SpringDeletes.measure(testbed);

@@ -30,14 +30,16 @@ final class Chart {
   private final StringBuilder body = new StringBuilder();
 
   // The ends of the axis, as powers of two.
-  private int low = -1;
-  private int high = 1;
+  private int minExponent = -1;
+  private int maxExponent = 1;
   private int y;
 
   private Chart(List<Bar> bars) {
     for (Bar bar : bars) {
-      low = Math.min(low, (int) Math.floor(log2(Math.min(bar.ratio, bar.target.limit()))));
-      high = Math.max(high, (int) Math.ceil(log2(Math.max(bar.ratio, bar.target.limit()))));
+      minExponent =
+          Math.min(minExponent, (int) Math.floor(log2(Math.min(bar.ratio, bar.target.limit()))));
+      maxExponent =
+          Math.max(maxExponent, (int) Math.ceil(log2(Math.max(bar.ratio, bar.target.limit()))));
     }
   }
 
@@ -84,7 +86,7 @@ final class Chart {
     text(16, " font-weight='bold'", title);
     text(ratioColumn, " font-weight='bold'", "Ratio");
     text(targetColumn, " font-weight='bold'", "Target");
-    for (int power = low; power <= high; power++) {
+    for (int power = minExponent; power <= maxExponent; power++) {
       int x = x(Math.scalb(1.0, power));
       text(x, " text-anchor='middle'", (power < 0 ? "1/" : "") + (1L << Math.abs(power)) + "×");
       rect("grid", x, y + 6, 1, bars.size() * ROW_HEIGHT);
@@ -111,7 +113,8 @@ final class Chart {
   }
 
   private int x(double ratio) {
-    return AXIS_LEFT + (int) Math.round((log2(ratio) - low) / (high - low) * AXIS_WIDTH);
+    return AXIS_LEFT
+        + (int) Math.round((log2(ratio) - minExponent) / (maxExponent - minExponent) * AXIS_WIDTH);
   }
 
   /** Uses StrictMath, so that every machine generates the same SVG. */

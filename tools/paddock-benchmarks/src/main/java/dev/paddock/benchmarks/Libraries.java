@@ -29,7 +29,7 @@ final class Libraries {
   private static final int WARM_KEYS_MIN = 10;
 
   /** The libraries that run a loader on a miss. */
-  static final List<Contender> LOADING =
+  static final List<Contender> LOADING_LIBRARIES =
       List.of(
           Contender.CAFFEINE,
           Contender.SPRING,
@@ -37,11 +37,11 @@ final class Libraries {
           Contender.REDISSON,
           Contender.JETCACHE);
 
-  static final List<Contender> REMOTE =
+  static final List<Contender> REDIS_LIBRARIES =
       List.of(Contender.SPRING, Contender.SPRING_LOCKING, Contender.REDISSON, Contender.JETCACHE);
 
   /** The libraries that cache values in local memory. */
-  static final List<Contender> NEAR =
+  static final List<Contender> LOCAL_CACHE_LIBRARIES =
       List.of(Contender.CAFFEINE, Contender.REDISSON_NEAR, Contender.JETCACHE_TWO_LEVELS);
 
   private final Testbed testbed;
@@ -95,7 +95,7 @@ final class Libraries {
 
   private void herds() throws IOException, InterruptedException {
     List<WorkerProcess> fleet = testbed.freshFleet(scale.processes());
-    List<Contender> all = new ArrayList<>(LOADING);
+    List<Contender> all = new ArrayList<>(LOADING_LIBRARIES);
     all.add(0, Contender.PADDOCK);
     for (Contender contender : all) {
       warmUp(fleet, contender);
@@ -106,7 +106,7 @@ final class Libraries {
     Map<Contender, Double> maxLoads = new EnumMap<>(Contender.class);
     for (int i = 0; i < scale.libraryRounds(); i++) {
       Herds.Herd ours = herd(fleet, Contender.PADDOCK, maxLoads);
-      for (Contender contender : LOADING) {
+      for (Contender contender : LOADING_LIBRARIES) {
         Herds.Herd theirs = herd(fleet, contender, maxLoads);
         p50.add(contender, ours.p50Millis(), theirs.p50Millis());
         p99.add(contender, ours.p99Millis(), theirs.p99Millis());
@@ -116,13 +116,13 @@ final class Libraries {
     try (CommandCounter counter = CommandCounter.on(testbed.server())) {
       for (int i = 0; i < scale.countedHerds(); i++) {
         double ours = countCommands(fleet, Contender.PADDOCK, counter, maxLoads);
-        for (Contender contender : REMOTE) {
+        for (Contender contender : REDIS_LIBRARIES) {
           commands.add(contender, ours, countCommands(fleet, contender, counter, maxLoads));
         }
       }
     }
     PairsByLibrary loads = new PairsByLibrary();
-    for (Contender contender : LOADING) {
+    for (Contender contender : LOADING_LIBRARIES) {
       loads.add(
           contender, maxLoadsOf(maxLoads, Contender.PADDOCK), maxLoadsOf(maxLoads, contender));
     }
@@ -175,7 +175,7 @@ final class Libraries {
   }
 
   private void fills(WorkerProcess worker) throws InterruptedException {
-    List<Contender> all = new ArrayList<>(REMOTE);
+    List<Contender> all = new ArrayList<>(REDIS_LIBRARIES);
     all.add(0, Contender.PADDOCK);
     for (Contender contender : all) {
       fill(worker, contender, 2 * scale.warmUpCalls(), 1, 0);
@@ -184,7 +184,7 @@ final class Libraries {
     PairsByLibrary one = new PairsByLibrary();
     for (int i = 0; i < scale.libraryRounds(); i++) {
       double ours = fill(worker, Contender.PADDOCK, scale.fillKeys(), 1, 0).medianNanos() / 1e3;
-      for (Contender contender : REMOTE) {
+      for (Contender contender : REDIS_LIBRARIES) {
         one.add(
             contender, ours, fill(worker, contender, scale.fillKeys(), 1, 0).medianNanos() / 1e3);
       }
@@ -193,7 +193,7 @@ final class Libraries {
     PairsByLibrary many = new PairsByLibrary();
     for (int i = 0; i < scale.throughputPairs(); i++) {
       double ours = fillsPerSecond(worker, Contender.PADDOCK);
-      for (Contender contender : REMOTE) {
+      for (Contender contender : REDIS_LIBRARIES) {
         many.add(contender, ours, fillsPerSecond(worker, contender));
       }
     }
@@ -215,14 +215,20 @@ final class Libraries {
 
   private void hits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.libraryRounds();
-    add(LibraryMetric.HIT_1, compareHits(worker, Contender.PADDOCK, REMOTE, 1, rounds));
-    add(LibraryMetric.HIT_16, compareHits(worker, Contender.PADDOCK, REMOTE, THREADS, rounds));
+    add(LibraryMetric.HIT_1, compareHits(worker, Contender.PADDOCK, REDIS_LIBRARIES, 1, rounds));
+    add(
+        LibraryMetric.HIT_16,
+        compareHits(worker, Contender.PADDOCK, REDIS_LIBRARIES, THREADS, rounds));
   }
 
   private void nearHits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.samples() * scale.libraryRounds();
-    add(LibraryMetric.NEAR_1, compareHits(worker, Contender.PADDOCK_NEAR, NEAR, 1, rounds));
-    add(LibraryMetric.NEAR_16, compareHits(worker, Contender.PADDOCK_NEAR, NEAR, THREADS, rounds));
+    add(
+        LibraryMetric.NEAR_1,
+        compareHits(worker, Contender.PADDOCK_NEAR, LOCAL_CACHE_LIBRARIES, 1, rounds));
+    add(
+        LibraryMetric.NEAR_16,
+        compareHits(worker, Contender.PADDOCK_NEAR, LOCAL_CACHE_LIBRARIES, THREADS, rounds));
   }
 
   private PairsByLibrary compareHits(
@@ -247,7 +253,7 @@ final class Libraries {
 
   private void lostInvalidations(WorkerProcess worker) throws InterruptedException {
     double ours = countStaleReads(worker, Contender.PADDOCK);
-    for (Contender contender : LOADING) {
+    for (Contender contender : LOADING_LIBRARIES) {
       lines.add(
           LibraryMetric.LOST_INVALIDATIONS
               .row(contender)

@@ -37,9 +37,9 @@ enum LibraryMetric {
 
   List<Contender> libraries() {
     return switch (this) {
-      case LOADS, P50, P99, LOST_INVALIDATIONS -> Libraries.LOADING;
-      case COMMANDS, COLD_FILL, FILLS, HIT_1, HIT_16 -> Libraries.REMOTE;
-      case NEAR_1, NEAR_16 -> Libraries.NEAR;
+      case LOADS, P50, P99, LOST_INVALIDATIONS -> Libraries.LOADING_LIBRARIES;
+      case COMMANDS, COLD_FILL, FILLS, HIT_1, HIT_16 -> Libraries.REDIS_LIBRARIES;
+      case NEAR_1, NEAR_16 -> Libraries.LOCAL_CACHE_LIBRARIES;
     };
   }
 

@@ -25,35 +25,35 @@ final class LockBenchmarks {
   private LockBenchmarks() {}
 
   static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
-    List<ResultLine> lines = new ArrayList<>(uncontended(testbed));
+    List<ResultLine> lines = new ArrayList<>(measureUncontended(testbed));
     lines.add(Rows.LOCK_COMMANDS.of(uncontendedCommands(testbed)));
-    lines.addAll(contended(testbed));
+    lines.addAll(measureContended(testbed));
     lines.addAll(measureRedlock(testbed));
     return lines;
   }
 
-  private static List<ResultLine> uncontended(Testbed testbed)
+  private static List<ResultLine> measureUncontended(Testbed testbed)
       throws IOException, InterruptedException {
     Scale scale = testbed.scale();
     Pairs beforeWarmUp = new Pairs();
     Pairs pairs = new Pairs();
     try (WorkerProcess worker = testbed.startWorker()) {
       for (int i = 0; i < WARM_UP_ROUNDS; i++) {
-        double ours = uncontended(worker, Contender.PADDOCK, scale.warmUpCalls());
-        double baseline = uncontended(worker, Contender.POLLING_LOCK, scale.warmUpCalls());
+        double ours = measureUncontended(worker, Contender.PADDOCK, scale.warmUpCalls());
+        double baseline = measureUncontended(worker, Contender.POLLING_LOCK, scale.warmUpCalls());
         if (i == 0) {
           beforeWarmUp.add(ours, baseline);
         }
       }
       for (int i = 0; i < scale.samples() * scale.hitPairs(); i++) {
-        double ours = uncontended(worker, Contender.PADDOCK, scale.fillKeys());
-        pairs.add(ours, uncontended(worker, Contender.POLLING_LOCK, scale.fillKeys()));
+        double ours = measureUncontended(worker, Contender.PADDOCK, scale.fillKeys());
+        pairs.add(ours, measureUncontended(worker, Contender.POLLING_LOCK, scale.fillKeys()));
       }
     }
     return List.of(Rows.LOCK.of(pairs), Rows.firstLocks(scale).of(beforeWarmUp));
   }
 
-  private static double uncontended(WorkerProcess worker, Contender contender, int count)
+  private static double measureUncontended(WorkerProcess worker, Contender contender, int count)
       throws InterruptedException {
     worker.send(new Request.UncontendedLock(contender, "alone", count));
     return worker.await(Reply.LockTime.class, Testbed.TIMEOUT).medianNanos() / 1e3;
@@ -73,7 +73,7 @@ final class LockBenchmarks {
     }
   }
 
-  private static List<ResultLine> contended(Testbed testbed)
+  private static List<ResultLine> measureContended(Testbed testbed)
       throws IOException, InterruptedException {
     Scale scale = testbed.scale();
     List<WorkerProcess> fleet = testbed.fleet(scale.processes());

@@ -54,7 +54,7 @@ final class MinimalWriter implements RedisCacheWriter {
   private final LettuceConnectionFactory factory;
   private final ReactiveRedisConnectionFactory reactive;
   private final RedisCacheWriter plain;
-  private final String claimSha;
+  private final String acquireSha;
   private final String fillSha;
   private final String releaseSha;
   private volatile @Nullable Throwable failure;
@@ -63,12 +63,12 @@ final class MinimalWriter implements RedisCacheWriter {
     this.factory = factory;
     reactive = factory;
     plain = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
-    claimSha = load(factory, "get_or_acquire.lua");
-    fillSha = load(factory, "adopted_fill.lua");
-    releaseSha = load(factory, "release.lua");
+    acquireSha = loadScript(factory, "get_or_acquire.lua");
+    fillSha = loadScript(factory, "adopted_fill.lua");
+    releaseSha = loadScript(factory, "release.lua");
   }
 
-  private static String load(LettuceConnectionFactory factory, String script) {
+  private static String loadScript(LettuceConnectionFactory factory, String script) {
     try (RedisConnection redis = factory.getConnection()) {
       return requireNonNull(redis.scriptingCommands().scriptLoad(LuaScript.ofPaddock(script)));
     }
@@ -81,12 +81,12 @@ final class MinimalWriter implements RedisCacheWriter {
     }
     byte[] value = plain.get(name, key);
     if (value == null) {
-      loads.set(claim(key));
+      loads.set(acquireLease(key));
     }
     return value;
   }
 
-  private Load claim(byte[] key) {
+  private Load acquireLease(byte[] key) {
     byte[] lease =
         ByteBuffer.allocate(LEASE_PREFIX.length + key.length).put(LEASE_PREFIX).put(key).array();
     String owner = randomHex() + randomHex();
@@ -96,7 +96,7 @@ final class MinimalWriter implements RedisCacheWriter {
           redis
               .scriptingCommands()
               .evalSha(
-                  claimSha,
+                  acquireSha,
                   ReturnType.VALUE,
                   2,
                   key,

@@ -48,7 +48,7 @@ final class PaddockScriptsReader extends ScriptsReader {
     byte[] grant = LuaScript.bytes(owner + "0000000001");
     byte[] granted =
         redis.evalsha(
-            claimSha,
+            acquireSha,
             ScriptOutputType.VALUE,
             keys,
             grant,

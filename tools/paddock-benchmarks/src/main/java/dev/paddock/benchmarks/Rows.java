@@ -21,7 +21,7 @@ final class Rows {
   private static final double HEAP_NOISE_KIB = 1024;
 
   /** The rows that are the same at every scale. */
-  private static final List<Row> FIXED = new ArrayList<>();
+  private static final List<Row> SCALE_INDEPENDENT_ROWS = new ArrayList<>();
 
   static final Row HIT_1 = registerRow(Benchmark.HIT, "1 thread", "/s", ratioAtLeast(1));
   static final Row HIT_16 = registerRow(Benchmark.HIT, "16 threads", "/s", ratioAtLeast(1));
@@ -355,7 +355,7 @@ final class Rows {
 
   /** Returns every row of a complete run, in no particular order. */
   static List<Row> all(Scale scale) {
-    List<Row> all = new ArrayList<>(FIXED);
+    List<Row> all = new ArrayList<>(SCALE_INDEPENDENT_ROWS);
     all.addAll(List.of(burst(scale), firstFills(scale), herdCommands(scale), springLoads(scale)));
     all.addAll(List.of(firstLocks(scale), lockRate(scale), lockHandover(scale), lockWait(scale)));
     all.addAll(
@@ -397,7 +397,7 @@ final class Rows {
   private static Row registerRow(
       Benchmark benchmark, String id, String label, String unit, @Nullable Target target) {
     Row row = new Row(benchmark, id, label, unit, target);
-    FIXED.add(row);
+    SCALE_INDEPENDENT_ROWS.add(row);
     return row;
   }
 }

@@ -17,14 +17,14 @@ abstract class ScriptsReader implements Reader {
   private final RedisClient client;
   private final StatefulRedisConnection<byte[], byte[]> connection;
   final RedisCommands<byte[], byte[]> redis;
-  final String claimSha;
+  final String acquireSha;
   final String storeSha;
 
   ScriptsReader(String uri, byte[] claimScript, byte[] storeScript) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
-    claimSha = redis.scriptLoad(claimScript);
+    acquireSha = redis.scriptLoad(claimScript);
     storeSha = redis.scriptLoad(storeScript);
   }
 

@@ -31,28 +31,28 @@ final class SingleFlightReader implements Reader {
 
   private final RedisClient client;
   private final StatefulRedisConnection<byte[], byte[]> connection;
-  private final StatefulRedisPubSubConnection<byte[], byte[]> fills;
+  private final StatefulRedisPubSubConnection<byte[], byte[]> pubSubConnection;
   private final RedisCommands<byte[], byte[]> redis;
   private final ConcurrentHashMap<String, CompletableFuture<byte[]>> inFlightLoads =
       new ConcurrentHashMap<>();
-  private final String claimSha;
+  private final String acquireSha;
   private final String storeSha;
 
   SingleFlightReader(String uri) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
-    claimSha = redis.scriptLoad(LuaScript.ofBaseline("claim.lua"));
+    acquireSha = redis.scriptLoad(LuaScript.ofBaseline("claim.lua"));
     storeSha = redis.scriptLoad(LuaScript.ofBaseline("finish.lua"));
-    fills = client.connectPubSub(ByteArrayCodec.INSTANCE);
-    fills.addListener(
+    pubSubConnection = client.connectPubSub(ByteArrayCodec.INSTANCE);
+    pubSubConnection.addListener(
         new RedisPubSubAdapter<>() {
           @Override
           public void message(byte[] channel, byte[] message) {
             onFill(message);
           }
         });
-    fills.sync().subscribe(CHANNEL);
+    pubSubConnection.sync().subscribe(CHANNEL);
   }
 
   private void onFill(byte[] message) {
@@ -80,7 +80,7 @@ final class SingleFlightReader implements Reader {
       byte[][] keys = {keyBytes, LuaScript.bytes("claim:" + key)};
       List<byte[]> claimed =
           redis.evalsha(
-              claimSha,
+              acquireSha,
               ScriptOutputType.MULTI,
               keys,
               LuaScript.bytes(UUID.randomUUID().toString()),
@@ -109,7 +109,7 @@ final class SingleFlightReader implements Reader {
 
   @Override
   public void close() {
-    fills.close();
+    pubSubConnection.close();
     connection.close();
     client.shutdown();
   }

@@ -43,7 +43,7 @@ final class SpringClears {
   private final class Side implements AutoCloseable {
     final RedisServerProcess server = RedisServerProcess.start();
     final VersionedRow row = new VersionedRow("page");
-    final AtomicInteger cleared = new AtomicInteger();
+    final AtomicInteger lastClearedVersion = new AtomicInteger();
     final AtomicInteger staleReads = new AtomicInteger();
     final double[] millis = new double[reads];
     final AnnotatedReader reader;
@@ -61,11 +61,11 @@ final class SpringClears {
     void clear() {
       int version = row.change();
       writer.clear();
-      cleared.accumulateAndGet(version, Math::max);
+      lastClearedVersion.accumulateAndGet(version, Math::max);
     }
 
     void read(int number) {
-      int due = cleared.get();
+      int due = lastClearedVersion.get();
       long start = System.nanoTime();
       if (row.read(reader, loadNanos) < due) {
         staleReads.incrementAndGet();
@@ -122,12 +122,12 @@ final class SpringClears {
     long gap = loadNanos / READS_PER_LOAD_TIME;
     for (int i = 0; i < reads; i++) {
       int number = i;
-      timeline.at(i * gap, () -> side.read(number));
+      timeline.scheduleAt(i * gap, () -> side.read(number));
     }
     SplittableRandom random = new SplittableRandom(SEED);
     double meanGap = rate.loadTimesApart * loadNanos;
     for (long due = 0; due < reads * gap; due += Math.round(meanGap * random.nextExponential())) {
-      timeline.at(due, side::clear);
+      timeline.scheduleAt(due, side::clear);
     }
   }
 }

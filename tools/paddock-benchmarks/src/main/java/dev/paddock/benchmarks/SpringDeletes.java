@@ -77,14 +77,14 @@ final class SpringDeletes {
       VersionedRow row = new VersionedRow(side + "-" + change + "-" + i);
       rows.add(row);
       long cached = i * loadNanos / 2;
-      timeline.at(cached, () -> row.read(reader, loadNanos));
+      timeline.scheduleAt(cached, () -> row.read(reader, loadNanos));
 
       long firstSave = cached + 3 * loadNanos;
       long due = firstSave;
       int saves = random.nextInt(change.minSaves, change.maxSaves + 1);
       for (int save = 0; save < saves; save++) {
         boolean evicts = save == 0 && change == Change.SAVE_AFTER_EVICTION;
-        timeline.at(due, () -> save(row, reader, evicts));
+        timeline.scheduleAt(due, () -> save(row, reader, evicts));
         due += random.nextLong(loadNanos / 40, loadNanos);
       }
 
@@ -92,7 +92,7 @@ final class SpringDeletes {
       for (due = firstSave; due < end; ) {
         due += Math.round(random.nextExponential() * loadNanos / 4);
         long thisLoad = random.nextLong(loadNanos / 2, 3 * loadNanos / 2);
-        timeline.at(due, () -> row.read(reader, thisLoad));
+        timeline.scheduleAt(due, () -> row.read(reader, thisLoad));
       }
     }
     return rows;

@@ -26,9 +26,9 @@ final class SpringMisses {
   private static final long SLOW_LOAD_MICROS = 10_000;
   private static final int WARM_UP_ROUNDS = 5;
   private static final long POLL_MILLIS = 1;
-  private static final List<Contender> TWO_SIDES =
+  private static final List<Contender> ADOPTED_AND_PLAIN =
       List.of(Contender.ADOPTED, Contender.PLAIN_SPRING);
-  private static final List<Contender> THREE_SIDES =
+  private static final List<Contender> MINIMAL_ADOPTED_AND_PLAIN =
       List.of(Contender.MINIMAL_WRITER, Contender.ADOPTED, Contender.PLAIN_SPRING);
   private static final String COUNT_VALUES =
       "return redis.call('DBSIZE') - #redis.call('KEYS', 'pdk:adopted:*')";
@@ -138,22 +138,25 @@ final class SpringMisses {
     Rounds misses =
         compare(
             "misses",
-            THREE_SIDES,
+            MINIMAL_ADOPTED_AND_PLAIN,
             WARM_UP_ROUNDS,
             few,
             contender -> misses(contender, scale.coldKeys(), LOAD_MICROS));
-    Rounds absences = compare("absent rows", THREE_SIDES, WARM_UP_ROUNDS, few, this::absences);
+    Rounds absences =
+        compare(
+            "absent rows", MINIMAL_ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, few, this::timeAbsentReads);
     Rounds slow =
         compare(
             "slow misses",
-            TWO_SIDES,
+            ADOPTED_AND_PLAIN,
             0,
             few,
             contender -> misses(contender, scale.coldKeys() / 4, SLOW_LOAD_MICROS));
-    Rounds hits = compare("hits", TWO_SIDES, WARM_UP_ROUNDS, many, this::hits);
-    Rounds evictions = compare("evictions", TWO_SIDES, WARM_UP_ROUNDS, many, this::evictions);
-    Rounds puts = compare("puts", TWO_SIDES, WARM_UP_ROUNDS, many, this::puts);
-    Rounds clears = compare("clears", TWO_SIDES, 1, few, this::clear);
+    Rounds hits = compare("hits", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::hits);
+    Rounds evictions =
+        compare("evictions", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::evictions);
+    Rounds puts = compare("puts", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::puts);
+    Rounds clears = compare("clears", ADOPTED_AND_PLAIN, 1, few, this::clear);
 
     List<ResultLine> lines = new ArrayList<>();
     lines.add(Rows.SPRING_MISS.of(misses.against(Contender.PLAIN_SPRING, Sample::perSecond)));
@@ -213,7 +216,7 @@ final class SpringMisses {
     return new Calls(keys, nanos);
   }
 
-  private Calls absences(Contender contender) throws InterruptedException {
+  private Calls timeAbsentReads(Contender contender) throws InterruptedException {
     Request reads = new Request.AbsentReads(coldReads(contender, scale.coldKeys(), LOAD_MICROS));
     long nanos = callWorker(reads, Reply.FillTimes.class).nanos();
     awaitKeys(0);

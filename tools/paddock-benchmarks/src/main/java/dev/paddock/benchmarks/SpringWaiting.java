@@ -62,8 +62,8 @@ final class SpringWaiting {
   }
 
   private List<ResultLine> openInView(WebShop ours, WebShop plain) throws InterruptedException {
-    WebRequest protectedPage = thread -> ours.page(thread % 2 == 0);
-    WebRequest plainPage = thread -> plain.page(thread % 2 == 0);
+    WebRequest protectedPage = thread -> ours.servePage(thread % 2 == 0);
+    WebRequest plainPage = thread -> plain.servePage(thread % 2 == 0);
     long ourErrors = traffic(WEB_THREADS, scale.warmUpMillis(), protectedPage).errors();
     long plainErrors = traffic(WEB_THREADS, scale.warmUpMillis(), plainPage).errors();
     Pairs rates = new Pairs();
@@ -84,9 +84,12 @@ final class SpringWaiting {
     Pairs rates = new Pairs();
     for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
       int key = i;
-      Sample with = traffic(QUOTE_THREADS, sampleMillis, t -> ours.quote(key, scale.loadMillis()));
+      Sample with =
+          traffic(
+              QUOTE_THREADS, sampleMillis, t -> ours.readUncachedQuote(key, scale.loadMillis()));
       Sample without =
-          traffic(QUOTE_THREADS, sampleMillis, t -> plain.quote(key, scale.loadMillis()));
+          traffic(
+              QUOTE_THREADS, sampleMillis, t -> plain.readUncachedQuote(key, scale.loadMillis()));
       if (with.errors() + without.errors() > 0) {
         throw new BenchmarkException("a call of a never-cached method failed", null);
       }

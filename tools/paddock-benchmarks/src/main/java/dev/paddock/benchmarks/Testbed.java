@@ -40,7 +40,7 @@ final class Testbed implements AutoCloseable {
   private final List<WorkerProcess> fleet = new ArrayList<>();
   private volatile boolean shuttingDown;
   private @Nullable Herds herds;
-  private @Nullable List<ResultLine> springCalls;
+  private @Nullable List<ResultLine> springCostResults;
 
   Testbed(Scale scale, PrintStream progress) {
     this.scale = scale;
@@ -141,11 +141,13 @@ final class Testbed implements AutoCloseable {
   }
 
   /** Returns one benchmark's results from {@link SpringMisses}, which runs only on first use. */
-  List<ResultLine> springCalls(Benchmark benchmark) throws IOException, InterruptedException {
-    if (springCalls == null) {
-      springCalls = SpringMisses.measure(this);
+  List<ResultLine> springCostResults(Benchmark benchmark) throws IOException, InterruptedException {
+    if (springCostResults == null) {
+      springCostResults = SpringMisses.measure(this);
     }
-    return springCalls.stream().filter(line -> line.benchmark().equals(benchmark.title())).toList();
+    return springCostResults.stream()
+        .filter(line -> line.benchmark().equals(benchmark.title()))
+        .toList();
   }
 
   /** Returns the command count without periodic commands: Paddock's TIME and Redisson's PING. */

@@ -16,7 +16,7 @@ import java.util.UUID;
  */
 final class ThreeCommandReader extends ScriptsReader {
   /** Stands in for the extra arguments of Paddock's GET_OR_ACQUIRE: times, an epoch and modes. */
-  private static final byte[] CLAIM_PADDING = new byte[70];
+  private static final byte[] ACQUIRE_PADDING = new byte[70];
 
   /** Stands in for the extra arguments of Paddock's FILL: owner, epoch and sequence number. */
   private static final byte[] STORE_PADDING = new byte[60];
@@ -35,12 +35,12 @@ final class ThreeCommandReader extends ScriptsReader {
     byte[][] keys = {key, LuaScript.bytes("claim:steps:" + name)};
     List<byte[]> claimed =
         redis.evalsha(
-            claimSha,
+            acquireSha,
             ScriptOutputType.MULTI,
             keys,
             LuaScript.bytes(UUID.randomUUID().toString()),
             LuaScript.bytes(LuaScript.LEASE_MILLIS),
-            CLAIM_PADDING);
+            ACQUIRE_PADDING);
     if (!new String(claimed.get(0), UTF_8).equals("GRANTED")) {
       throw new BenchmarkException("another caller has claimed " + name, null);
     }

@@ -21,7 +21,7 @@ final class Timeline {
 
   private final List<Call> calls = new ArrayList<>();
 
-  void at(long nanos, Runnable action) {
+  void scheduleAt(long nanos, Runnable action) {
     calls.add(new Call(nanos, action));
   }
 

@@ -101,7 +101,7 @@ final class UserServerBenchmark implements AutoCloseable {
   private final List<Cache<String, byte[]>> caches = new ArrayList<>();
   private final List<LeaseLock> locks = new ArrayList<>();
   private String leaseName = "";
-  private String counter = "";
+  private String fencingCounterKey = "";
   private boolean counterIsOurs;
   private long lastToken;
   private int keyCount;
@@ -203,13 +203,13 @@ final class UserServerBenchmark implements AutoCloseable {
     progress.println(what);
   }
 
-  private byte[] baselineKey(String name) {
+  private byte[] registerBaselineKey(String name) {
     String key = prefix + "bare:" + name;
     createdKeys.add(key);
     return key.getBytes(UTF_8);
   }
 
-  private String cacheKey(String name) {
+  private String registerForCleanup(String name) {
     createdKeys.add(prefix + "bench:" + name);
     return name;
   }
@@ -241,8 +241,8 @@ final class UserServerBenchmark implements AutoCloseable {
   }
 
   private StageResult hit() {
-    String key = cacheKey("hit");
-    byte[] bare = baselineKey("hit");
+    String key = registerForCleanup("hit");
+    byte[] bare = registerBaselineKey("hit");
     redis.set(bare, VALUE, SetArgs.Builder.px(KEY_TTL_MILLIS));
     double[] ours = new double[rounds * 5];
     double[] theirs = new double[ours.length];
@@ -261,9 +261,9 @@ final class UserServerBenchmark implements AutoCloseable {
     double[] ours = new double[rounds];
     double[] theirs = new double[rounds];
     for (int i = -Math.min(rounds, 20); i < rounds; i++) {
-      String key = cacheKey("fill" + ++keyCount);
-      byte[] bare = baselineKey("fill" + keyCount);
-      byte[] claim = baselineKey("claim" + keyCount);
+      String key = registerForCleanup("fill" + ++keyCount);
+      byte[] bare = registerBaselineKey("fill" + keyCount);
+      byte[] claim = registerBaselineKey("claim" + keyCount);
       double our = timeMicros(() -> caches.get(0).get(key, asked -> VALUE));
       double their =
           timeMicros(
@@ -291,8 +291,8 @@ final class UserServerBenchmark implements AutoCloseable {
     ExecutorService threads = Executors.newFixedThreadPool(CALLERS);
     try {
       for (int i = 0; i < herds; i++) {
-        String key = cacheKey("herd" + ++keyCount);
-        byte[] bare = baselineKey("herd" + keyCount);
+        String key = registerForCleanup("herd" + ++keyCount);
+        byte[] bare = registerBaselineKey("herd" + keyCount);
         ours.addAll(
             runConcurrently(
                 threads,
@@ -375,7 +375,7 @@ final class UserServerBenchmark implements AutoCloseable {
     double[] theirs = new double[times];
     LeaseOptions options =
         LeaseOptions.defaults().leaseTime(Duration.ofSeconds(20)).waitTime(Duration.ofSeconds(30));
-    byte[] lock = baselineKey("lock");
+    byte[] lock = registerBaselineKey("lock");
     ExecutorService other = Executors.newSingleThreadExecutor();
     try {
       for (int i = 0; i < times; i++) {
@@ -422,7 +422,7 @@ final class UserServerBenchmark implements AutoCloseable {
         "SET NX PX again after 20 to 80 ms, script to release",
         counterIsOurs
             ? ""
-            : "the counter " + counter + " already existed; it was incremented and kept");
+            : "the counter " + fencingCounterKey + " already existed; it was incremented and kept");
   }
 
   /** Lets the other thread start waiting. The delay is random so as not to align with its polls. */
@@ -445,8 +445,8 @@ final class UserServerBenchmark implements AutoCloseable {
   private void chooseLockName() {
     for (int i = 0; i < MAX_NAME_ATTEMPTS && !counterIsOurs; i++) {
       leaseName = prefix + "lease" + i;
-      counter = counterOf(leaseName);
-      counterIsOurs = redis.exists(counter.getBytes(UTF_8)) == 0;
+      fencingCounterKey = counterOf(leaseName);
+      counterIsOurs = redis.exists(fencingCounterKey.getBytes(UTF_8)) == 0;
     }
   }
 
@@ -478,12 +478,12 @@ final class UserServerBenchmark implements AutoCloseable {
       redis.unlink(value.getBytes(UTF_8));
       redis.unlink(("pdk:" + fenceOf(value).substring("pdk:fence:".length())).getBytes(UTF_8));
     }
-    if (!counter.isEmpty()) {
-      redis.unlink((counter + ":" + leaseName).getBytes(UTF_8));
+    if (!fencingCounterKey.isEmpty()) {
+      redis.unlink((fencingCounterKey + ":" + leaseName).getBytes(UTF_8));
     }
     if (counterIsOurs && lastToken > 0) {
       // If another lock has used the counter meanwhile, its value differs and it is kept.
-      byte[][] keys = {counter.getBytes(UTF_8)};
+      byte[][] keys = {fencingCounterKey.getBytes(UTF_8)};
       redis.eval(
           DELETE_IF_EQUAL,
           ScriptOutputType.INTEGER,

@@ -105,7 +105,7 @@ final class WebShop implements AutoCloseable {
    * Serves a request that reads the hot key. As under open-in-view, a request that has made a query
    * keeps its connection until it ends.
    */
-  void page(boolean queriesFirst) throws Exception {
+  void servePage(boolean queriesFirst) throws Exception {
     if (!queriesFirst) {
       render();
       return;
@@ -134,7 +134,7 @@ final class WebShop implements AutoCloseable {
   }
 
   /** Calls a method whose result differs each time and is never cached. */
-  void quote(int id, long millis) throws InterruptedException {
+  void readUncachedQuote(int id, long millis) throws InterruptedException {
     service.quote(prefix + id, millis);
   }
 

@@ -25,17 +25,17 @@ final class WorkerProcess implements AutoCloseable {
                 .redirectError(ProcessBuilder.Redirect.INHERIT),
             new ChildJvm.Listener() {
               @Override
-              public void line(String line) {
+              public void onLine(String line) {
                 replies.add(Json.read(line, Reply.class));
               }
 
               @Override
-              public void garbled(String message) {
+              public void onReadFailure(String message) {
                 replies.add(new Reply.Failed("unreadable reply: " + message));
               }
 
               @Override
-              public void gone() {
+              public void onUnexpectedEnd() {
                 replies.add(new Reply.Failed("the process has ended"));
               }
             });
@@ -50,7 +50,7 @@ final class WorkerProcess implements AutoCloseable {
 
   void send(Request request) {
     try {
-      process.say(Json.write(request));
+      process.sendLine(Json.write(request));
     } catch (IOException e) {
       throw new BenchmarkException("could not write to a worker: " + e.getMessage(), e);
     }
@@ -78,7 +78,7 @@ final class WorkerProcess implements AutoCloseable {
 
   @Override
   public void close() {
-    process.sayGoodbye(Json.write(new Request.Shutdown()));
-    process.awaitEnd();
+    process.requestExit(Json.write(new Request.Shutdown()));
+    process.awaitExitOrKill();
   }
 }

@@ -106,7 +106,7 @@ final class AppConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     return inBackground(() -> scan(BACKGROUND, KeyRange.pattern(pattern), 0, sweep));
   }
 
@@ -177,7 +177,7 @@ final class AppConnection extends RedisDeleter {
     reply.whenComplete(
         (value, failure) -> {
           timeout.cancel();
-          machine.receive(world::noteIdleProcesses);
+          machine.receive(world::recordIdleProcesses);
         });
     return reply;
   }

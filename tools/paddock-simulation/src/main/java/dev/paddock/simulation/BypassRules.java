@@ -4,9 +4,9 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 
-import dev.paddock.simulation.TrafficCall.Ending;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
 
 /** Checks that callers bypass the wait when they should, and that their values are stored (I27). */
 final class BypassRules {
@@ -29,10 +29,10 @@ final class BypassRules {
       }
     }
     for (TrafficCall load : key.loads()) {
-      if (load.ending == Ending.VALUE
+      if (load.loadStatus == LoadStatus.VALUE
           && history.isFaultFree(load.releasedAt)
           && !load.stored
-          && !key.isInvalidated(load, load.releasedAt + SLACK)
+          && !key.mayBeInvalidated(load, load.releasedAt + TOLERANCE_NANOS)
           && !mayBeDeletedByInvalidatedLoad(load)) {
         world.reportViolation(Invariant.I27, "the value of " + load + " was not stored");
       }
@@ -44,8 +44,9 @@ final class BypassRules {
    */
   private boolean mayBeDeletedByInvalidatedLoad(TrafficCall load) {
     return world.shape.hasTenants
-        && key.otherLoads(load, load.releasedAt - SLACK, load.releasedAt + SLACK)
-            .anyMatch(other -> key.isInvalidated(other, load.releasedAt));
+        && key.otherLoads(
+                load, load.releasedAt - TOLERANCE_NANOS, load.releasedAt + TOLERANCE_NANOS)
+            .anyMatch(other -> key.mayBeInvalidated(other, load.releasedAt));
   }
 
   /**
@@ -58,13 +59,13 @@ final class BypassRules {
     long since = 0;
     long began = 0;
     for (TrafficCall load : key.loads()) {
-      if (load.releasedAt >= call.missedAt + SLACK) {
+      if (load.releasedAt >= call.missedAt + TOLERANCE_NANOS) {
         break;
       }
-      if (load.ending == Ending.VALUE) {
+      if (load.loadStatus == LoadStatus.VALUE) {
         before = null;
         cause = null;
-        since = load.releasedAt + SLACK;
+        since = load.releasedAt + TOLERANCE_NANOS;
       } else if (load.sharesProcess(call)
           && load.yieldedNoValue()
           && load.releasedAt > since
@@ -74,31 +75,35 @@ final class BypassRules {
                 && isSoonAfter(before, load.loadStart)
                 && load.loadNanos() < 5 * before.loadNanos()
                 && load.releasedAt == load.loadEnd;
-        cause = again || load.ending == Ending.UNSTORED ? load : null;
+        cause = again || load.loadStatus == LoadStatus.UNSTORED ? load : null;
         began =
-            before == null || load.ending == Ending.UNSTORED ? load.releasedAt : before.releasedAt;
+            before == null || load.loadStatus == LoadStatus.UNSTORED
+                ? load.releasedAt
+                : before.releasedAt;
         before = load;
       }
     }
     if (cause != null
         && isSoonAfter(cause, call.missedAt)
-        && !hasFoundValue(call, began)
-        && !sharing.mayBeOverloaded(call, call.missedAt + SLACK)
+        && !mayHaveFoundValue(call, began)
+        && !sharing.mayBeOverloaded(call, call.missedAt + TOLERANCE_NANOS)
         && !sharing.mayBeOverloaded(call, call.missedAt)) {
       world.reportViolation(Invariant.I27, call + " waited just after the load of " + cause);
     }
   }
 
   /** Returns whether the call's process may have seen a cached value, so its callers wait again. */
-  private boolean hasFoundValue(TrafficCall call, long since) {
+  private boolean mayHaveFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.ranLoad() && other.answer != null)
-        .filter(other -> other.answeredAt >= since && other.answeredAt <= call.missedAt + SLACK)
-        .anyMatch(other -> other.sharesProcess(call) || maySignalTo(other, call));
+        .filter(
+            other ->
+                other.answeredAt >= since && other.answeredAt <= call.missedAt + TOLERANCE_NANOS)
+        .anyMatch(other -> other.sharesProcess(call) || mayHaveWoken(other, call));
   }
 
   /** Returns whether {@code finder}, on finding a value, may have woken {@code call}'s process. */
-  private boolean maySignalTo(TrafficCall finder, TrafficCall call) {
+  private boolean mayHaveWoken(TrafficCall finder, TrafficCall call) {
     return world.shape.hasTenants
         && finder.missedAt != TrafficCall.NEVER
         && finder.answer instanceof String
@@ -106,11 +111,12 @@ final class BypassRules {
             .filter(call::sharesProcess)
             .anyMatch(
                 near ->
-                    near.missedAt <= finder.answeredAt + SLACK
+                    near.missedAt <= finder.answeredAt + TOLERANCE_NANOS
                         && near.waitEnd() >= finder.answeredAt);
   }
 
   private static boolean isSoonAfter(TrafficCall load, long time) {
-    return load.releasedAt <= time && time < load.releasedAt + 2 * load.loadNanos() - SLACK;
+    return load.releasedAt <= time
+        && time < load.releasedAt + 2 * load.loadNanos() - TOLERANCE_NANOS;
   }
 }

@@ -21,8 +21,8 @@ final class CacheCall {
   private final long beganNanos;
   private final long localStartNanos;
   private final long frozenAtStart;
-  private final long ownFloor;
-  private final long fleetFloor;
+  private final long ownMinVersion;
+  private final long fleetMinVersion;
   private final long rollbacks;
   private final boolean enabled;
   private int answerCount;
@@ -32,9 +32,9 @@ final class CacheCall {
     this.process = process;
     this.description = description;
     this.beganNanos = world.scheduler.now();
-    this.fleetFloor = world.oracle.floor();
+    this.fleetMinVersion = world.oracle.minVersion();
     this.rollbacks = world.oracle.rollbacks();
-    this.ownFloor = process.ownFloor();
+    this.ownMinVersion = process.ownMinVersion();
     this.enabled = process.cache().isEnabled();
     this.localStartNanos = process.machine.nanoTime();
     this.frozenAtStart = process.machine.frozenNanos();
@@ -80,7 +80,9 @@ final class CacheCall {
     if (rollbacks != world.oracle.rollbacks()) {
       return 0;
     }
-    return process.storeFailedSince(beganNanos) ? ownFloor : Math.max(ownFloor, fleetFloor);
+    return process.storeFailedSince(beganNanos)
+        ? ownMinVersion
+        : Math.max(ownMinVersion, fleetMinVersion);
   }
 
   void checkValue(@Nullable String value) {
@@ -174,7 +176,7 @@ final class CacheCall {
   }
 
   /** Checks the answer of a read. */
-  CompletableFuture<@Nullable String> read(CompletableFuture<@Nullable String> future) {
+  CompletableFuture<@Nullable String> checkRead(CompletableFuture<@Nullable String> future) {
     return future.whenComplete(
         (value, error) -> {
           onAnswer(value, error);

@@ -164,7 +164,7 @@ final class CacheFinalChecks {
       operations.changeRow();
     }
     Supplier<@Nullable String> row =
-        () -> world.values.put(world.oracle.version(), world.config(), options);
+        () -> world.values.newPutValue(world.oracle.version(), world.config(), options);
     CompletableFuture<Lookup<String>> left =
         cache
             .putAsync(KEY, row.get(), options)

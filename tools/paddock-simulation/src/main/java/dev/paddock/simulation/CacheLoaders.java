@@ -59,7 +59,7 @@ final class CacheLoaders {
           version ->
               world.values.expectStartBy(
                   latest,
-                  world.values.loaded(
+                  world.values.newLoadResult(
                       version, world.config(), options, context, world.isFaultFree())));
     };
   }
@@ -72,7 +72,7 @@ final class CacheLoaders {
               Map<String, String> found = new HashMap<>();
               for (String key : keys) {
                 String value =
-                    world.values.loaded(
+                    world.values.newLoadResult(
                         version, world.config(), options, context.of(key), world.isFaultFree());
                 if (!world.isFaultFree() && world.choices.shouldUseRarely("BulkContext.failed")) {
                   context.failed(key, new IllegalStateException("source failed"));

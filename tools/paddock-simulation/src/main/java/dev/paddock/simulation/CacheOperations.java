@@ -104,7 +104,8 @@ final class CacheOperations {
       }
       case FOREIGN_PUT -> {
         changeRow();
-        server.plainCommand("SET", server.valueKey.bytes(), values.foreign(oracle.version()));
+        server.plainCommand(
+            "SET", server.valueKey.bytes(), values.newForeignValue(oracle.version()));
       }
       case FOREIGN_EVICT -> server.plainCommand("DEL", server.valueKey.bytes());
       case LOOKUP -> lookup(process, cache);
@@ -120,7 +121,7 @@ final class CacheOperations {
       case REFRESH -> {
         choices.recordUse("Cache.refresh");
         begin(process, "refresh")
-            .read(cache.refresh(KEY, process.loaders.loader(options), options));
+            .checkRead(cache.refresh(KEY, process.loaders.loader(options), options));
       }
       default -> throw new IllegalArgumentException("not a cache operation: " + step);
     }
@@ -182,17 +183,17 @@ final class CacheOperations {
     if (world.config().loader() == null && world.config().bulkLoader() == null) {
       get(process, cache.options());
     } else if (amount % 3 == 0) {
-      begin(process, "own refresh").read(cache.refresh(KEY));
+      begin(process, "own refresh").checkRead(cache.refresh(KEY));
     } else if (amount % 3 == 1 && world.config().bulkLoader() != null) {
       choices.recordUse("Cache.getAllAsync");
       begin(process, "own bulk get")
-          .read(
+          .checkRead(
               cache
                   .getAllAsync(List.of(OTHER_KEYS.get(0), KEY))
                   .<@Nullable String>thenApply(all -> all.get(KEY)));
     } else {
       CacheCall call = begin(process, "own get");
-      call.read(cache.getAsync(KEY))
+      call.checkRead(cache.getAsync(KEY))
           .whenComplete((value, error) -> call.checkBulkWait(1, cache.options()));
     }
   }
@@ -208,7 +209,7 @@ final class CacheOperations {
     Cache<String, String> cache = process.cache();
     CacheCall call = begin(process, "get");
     choices.recordUse("Cache.getAsync");
-    return call.read(cache.getAsync(KEY, process.loaders.loader(options), options))
+    return call.checkRead(cache.getAsync(KEY, process.loaders.loader(options), options))
         .whenComplete((value, error) -> call.checkWait(options));
   }
 
@@ -261,7 +262,7 @@ final class CacheOperations {
     CallOptions<String, String> options = settings.adopted ? process.cache().options() : drawn;
     changeRow();
     VersionOracle.WriteStart begun = oracle.beginPut();
-    String value = values.put(begun.version(), world.config(), options);
+    String value = values.newPutValue(begun.version(), world.config(), options);
     CacheCall call = begin(process, "put of version " + begun.version());
     process
         .cache()

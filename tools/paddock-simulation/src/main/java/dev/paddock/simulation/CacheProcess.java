@@ -44,9 +44,9 @@ final class CacheProcess {
   private long storeFailedNanos = -1;
 
   /** The oldest version that this process may read. A rollback of Redis resets it. */
-  private long floor;
+  private long ownMinVersion;
 
-  private long rollbacksWhenFloorSet;
+  private long rollbacksAtLastWrite;
 
   /** The logical time at which this process last queued an invalidation. */
   private long lastQueuedTick;
@@ -55,7 +55,7 @@ final class CacheProcess {
   private long putFailedNanos = -1;
 
   /** The Redis time at which the full replay queue last dropped the key's invalidation, or 0. */
-  private long droppedMillis;
+  private long invalidationDroppedMillis;
 
   /** Whether a read has queued the dropped invalidation again, as happens for adopted values. */
   private boolean requeued;
@@ -143,7 +143,7 @@ final class CacheProcess {
       requeued &= !queued.key().endsWith(KEY);
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow
         && overflow.key().endsWith(KEY)) {
-      droppedMillis = world.server.redis.clockMillis();
+      invalidationDroppedMillis = world.server.redis.clockMillis();
       requeued = false;
       replayedNanos = Long.MAX_VALUE;
     } else if (event instanceof CacheEvent.Outdated outdated && outdated.key().endsWith(KEY)) {
@@ -178,7 +178,7 @@ final class CacheProcess {
 
   /** Returns whether a call may reject a value because it could predate a dropped invalidation. */
   boolean mayDistrust(long loadStartMillis, long callNanos) {
-    if (droppedMillis == 0) {
+    if (invalidationDroppedMillis == 0) {
       return false;
     }
     if (world.settings.adopted) {
@@ -186,33 +186,35 @@ final class CacheProcess {
       return callNanos <= replayedNanos;
     }
     // Each clock may be 1% off, and the process knows the server's only within a round trip.
-    long driftMillis = (world.server.redis.clockMillis() - droppedMillis) / 50;
+    long driftMillis = (world.server.redis.clockMillis() - invalidationDroppedMillis) / 50;
     Duration margin =
         world.config().tagSkew().plus(world.config().holdOff()).plus(world.settings.commandTimeout);
-    return loadStartMillis <= droppedMillis + driftMillis + margin.toMillis();
+    return loadStartMillis <= invalidationDroppedMillis + driftMillis + margin.toMillis();
   }
 
   /** Returns the oldest version that a read may return, given this process's own writes. */
-  long ownFloor() {
-    return rollbacksWhenFloorSet == world.oracle.rollbacks() ? floor : 0;
+  long ownMinVersion() {
+    return rollbacksAtLastWrite == world.oracle.rollbacks() ? ownMinVersion : 0;
   }
 
   /** Records that an invalidation or put by this process has succeeded. */
   void onWriteSucceeded(VersionOracle.WriteStart begun, boolean byTag) {
-    long certain = world.oracle.guaranteedFloor(begun);
+    long certain = world.oracle.endWriteAndGetMinVersion(begun);
     if (begun.rollbacks() == world.oracle.rollbacks()) {
-      floor =
-          rollbacksWhenFloorSet == world.oracle.rollbacks() ? Math.max(floor, certain) : certain;
-      rollbacksWhenFloorSet = world.oracle.rollbacks();
+      ownMinVersion =
+          rollbacksAtLastWrite == world.oracle.rollbacks()
+              ? Math.max(ownMinVersion, certain)
+              : certain;
+      rollbacksAtLastWrite = world.oracle.rollbacks();
     }
     if (world.config().returnWhenQueued() && lastQueuedTick > begun.tick()) {
       return;
     }
     Duration late = CacheSettings.invalidationLag(world.config(), byTag);
     if (late.isZero()) {
-      world.oracle.raiseFloor(begun, certain);
+      world.oracle.raiseMinVersion(begun, certain);
     } else {
-      world.scheduler.after(late.toNanos(), () -> world.oracle.raiseFloor(begun, certain));
+      world.scheduler.after(late.toNanos(), () -> world.oracle.raiseMinVersion(begun, certain));
     }
   }
 }

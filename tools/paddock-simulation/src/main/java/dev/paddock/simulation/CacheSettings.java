@@ -118,7 +118,7 @@ final class CacheSettings {
     maybeSetOption(
         "loadLimit", random.nextInt(1, 4), (builder, size) -> builder.loadLimit("source", size));
     maybeSetOption("maxBulkSize", random.nextInt(1, 5), CacheBuilder::maxBulkSize);
-    maybeSetOption("maxValueBytes", Values.LARGE, CacheBuilder::maxValueBytes);
+    maybeSetOption("maxValueBytes", Values.LARGE_PADDING_BYTES, CacheBuilder::maxValueBytes);
     if (ownBulkLoader) {
       maybeSetOption("bulkWindow", choices.zeroOrMillis(1, 20), CacheBuilder::bulkWindow);
     }
@@ -138,7 +138,8 @@ final class CacheSettings {
     maybeSetOption(
         "negativeTimeToLive", choices.zeroOrMillis(200, 4_000), CacheBuilder::negativeTimeToLive);
     maybeSetOption("jitter", random.nextInt(3) * 0.25, CacheBuilder::jitter);
-    maybeSetOption("compressAbove", random.nextInt(Values.LARGE), CacheBuilder::compressAbove);
+    maybeSetOption(
+        "compressAbove", random.nextInt(Values.LARGE_PADDING_BYTES), CacheBuilder::compressAbove);
     if (!maybeSetOption("earlyRefresh", random.nextDouble(0.2, 4), CacheBuilder::earlyRefresh)) {
       maybeSetOption("earlyRefreshAt", random.nextDouble(0.2, 1), CacheBuilder::earlyRefreshAt);
     }

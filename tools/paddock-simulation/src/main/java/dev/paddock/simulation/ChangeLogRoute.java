@@ -54,7 +54,7 @@ final class ChangeLogRoute implements DeliveryRoute {
     long commandsBefore = logCommands;
     long readsBefore = reads;
     return log.isUnchanged(
-            List.of(target.target().bytes(), CACHE), sinceNanos, ChangeLog.NOBODY, target)
+            List.of(target.target().bytes(), CACHE), sinceNanos, ChangeLog.ANONYMOUS_WRITER, target)
         .thenApply(
             unchanged -> {
               if (available

@@ -342,16 +342,16 @@ final class ClaimApp {
   private void recordOutcome(List<Write> begun, @Nullable Throwable failure) {
     for (Write write : begun) {
       if (failure == null) {
-        write.confirmed = history.tick();
+        write.confirmedAt = history.tick();
       } else {
-        write.failed = history.tick();
+        write.failedAt = history.tick();
       }
     }
   }
 
   /** Records that a write has returned, and sometimes follows it with a read or put of the key. */
   private CompletableFuture<Boolean> afterWrite(List<Write> begun) {
-    begun.forEach(write -> write.returned = history.tick());
+    begun.forEach(write -> write.returnedAt = history.tick());
     String key = begun.get(random.nextInt(begun.size())).key;
     int next = random.nextInt(8);
     if (next < 3) {

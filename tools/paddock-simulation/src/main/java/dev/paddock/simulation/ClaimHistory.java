@@ -38,18 +38,18 @@ final class ClaimHistory {
     /** The load whose method made this write, or null. */
     final @Nullable Value madeByLoad;
 
-    final long begun = tick();
+    final long begunAt = tick();
 
     /** When the write returned to its caller. */
-    long returned = NEVER;
+    long returnedAt = NEVER;
 
     /** When Redis acknowledged the write. */
-    long confirmed = NEVER;
+    long confirmedAt = NEVER;
 
     /** The first time after the write returned at which its process had no pending writes. */
-    long settled = NEVER;
+    long processIdleAt = NEVER;
 
-    long failed = NEVER;
+    long failedAt = NEVER;
     boolean sent;
 
     /** Whether Redis may have lost the write, or may have rejected its lease revocation. */
@@ -75,12 +75,12 @@ final class ClaimHistory {
     final String key;
     final int version;
     final @Nullable Write put;
-    final long begun = tick();
+    final long begunAt = tick();
     final long begunMillis = world.server().clockMillis();
     final String text;
 
     /** When a fill first stored this value. */
-    long filled = NEVER;
+    long filledAt = NEVER;
 
     /** Whether no lease protects this value, so only its own process's writes can invalidate it. */
     boolean unprotected;
@@ -101,7 +101,7 @@ final class ClaimHistory {
       this.key = key;
       this.version = version(key);
       this.put = put;
-      this.text = (put == null ? "load" : "put") + begun + "-of-version" + version;
+      this.text = (put == null ? "load" : "put") + begunAt + "-of-version" + version;
     }
   }
 
@@ -152,8 +152,8 @@ final class ClaimHistory {
 
   void recordIdle(Pod pod) {
     for (Write write : writes) {
-      if (write.pod.equals(pod) && write.returned != NEVER && write.settled == NEVER) {
-        write.settled = tick();
+      if (write.pod.equals(pod) && write.returnedAt != NEVER && write.processIdleAt == NEVER) {
+        write.processIdleAt = tick();
       }
     }
   }
@@ -168,8 +168,8 @@ final class ClaimHistory {
       write.lost |=
           write.pod.equals(pod)
               && write.key.equals(key)
-              && write.confirmed == NEVER
-              && write.settled == NEVER;
+              && write.confirmedAt == NEVER
+              && write.processIdleAt == NEVER;
     }
   }
 
@@ -186,13 +186,13 @@ final class ClaimHistory {
       if (!write.key.equals(key) || write.version <= value.version || write.lost) {
         continue;
       }
-      boolean everywhere = Math.min(write.confirmed, write.settled) < start;
+      boolean everywhere = Math.min(write.confirmedAt, write.processIdleAt) < start;
       boolean here =
           write.pod.equals(reader)
-              && write.returned < start
+              && write.returnedAt < start
               // Under faults, a reader may stop waiting for a background put.
-              && (write.effect != Effect.PUT || write.failed < start || world.healthy);
-      if ((everywhere || here) && outdates(write, value, here || write.settled < start)) {
+              && (write.effect != Effect.PUT || write.failedAt < start || world.healthy);
+      if ((everywhere || here) && outdates(write, value, here || write.processIdleAt < start)) {
         world.reportViolation(
             everywhere ? Invariant.I9 : Invariant.I17,
             reader.name + " read " + text + " after " + write);
@@ -209,8 +209,8 @@ final class ClaimHistory {
     Write put = value.put;
     if (put != null) {
       return write.effect != Effect.FENCE
-          && (Math.min(put.confirmed, put.settled) < write.begun
-              || (inOrder && put.pod.equals(write.pod) && put.returned < write.begun));
+          && (Math.min(put.confirmedAt, put.processIdleAt) < write.begunAt
+              || (inOrder && put.pod.equals(write.pod) && put.returnedAt < write.begunAt));
     }
     if (value.equals(write.madeByLoad) || (value.unprotected && !value.pod.equals(write.pod))) {
       return false;
@@ -219,7 +219,7 @@ final class ClaimHistory {
       case PUT -> !value.overlappedPut || (world.healthy && !value.mayIgnorePuts);
       // Under faults, a later put may supersede a pending eviction before it has revoked the lease.
       case EVICTION -> world.healthy || !value.overlappedPut;
-      case FENCE -> world.healthy && value.filled > write.settled;
+      case FENCE -> world.healthy && value.filledAt > write.processIdleAt;
     };
   }
 
@@ -231,12 +231,12 @@ final class ClaimHistory {
 
   void recordFill(String text, boolean stored, Duration maxLoadTime) {
     Value value = requireNonNull(values.get(text));
-    value.overlappedPut |= lastPutStored.getOrDefault(value.key, 0L) > value.begun;
+    value.overlappedPut |= lastPutStored.getOrDefault(value.key, 0L) > value.begunAt;
     value.mayIgnorePuts |=
-        lastDeleted.getOrDefault(value.key, 0L) > value.begun
+        lastDeleted.getOrDefault(value.key, 0L) > value.begunAt
             || world.server().clockMillis() - value.begunMillis >= 2 * maxLoadTime.toMillis();
     if (stored) {
-      value.filled = Math.min(value.filled, tick());
+      value.filledAt = Math.min(value.filledAt, tick());
     }
   }
 
@@ -262,7 +262,7 @@ final class ClaimHistory {
       value.put.madeByLoad.mayIgnorePuts = true;
     }
     Write replaced = putBy(value.pod, before);
-    if (background && replaced != null && replaced.begun > value.begun) {
+    if (background && replaced != null && replaced.begunAt > value.begunAt) {
       world.reportViolation(Invariant.I22, after + " was put over the later " + before);
     }
   }
@@ -303,7 +303,7 @@ final class ClaimHistory {
             other ->
                 other.pod.equals(put.pod)
                     && other.key.equals(put.key)
-                    && other.begun > put.begun
+                    && other.begunAt > put.begunAt
                     && other.effect != Effect.FENCE);
   }
 }

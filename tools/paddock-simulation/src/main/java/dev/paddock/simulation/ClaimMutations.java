@@ -14,9 +14,9 @@ import java.util.List;
  * refresh, and reads after a write.
  */
 final class ClaimMutations {
-  private static final String LEDGER = ENGINE + "adopt/UnconfirmedWrites.java";
-  private static final String WRITES = ENGINE + "adopt/OrderedWrites.java";
-  private static final String FENCES = ENGINE + "adopt/Revocations.java";
+  private static final String UNCONFIRMED_WRITES_FILE = ENGINE + "adopt/UnconfirmedWrites.java";
+  private static final String ORDERED_WRITES_FILE = ENGINE + "adopt/OrderedWrites.java";
+  private static final String REVOCATIONS_FILE = ENGINE + "adopt/Revocations.java";
 
   private ClaimMutations() {}
 
@@ -47,14 +47,13 @@ final class ClaimMutations {
         of(
             "outage-load-outlives-write",
             "callers share a load without Redis that began before their own process's write",
-            FENCES,
-            "valueAndSignalKeys(changed)\n"
-                + "          .forEach(key -> flights.inProcessKeys().remove(ledger.toStoreKey(key)));",
+            REVOCATIONS_FILE,
+            "valueAndSignalKeys(changed)\n" + "          .forEach(key -> flights.inProcessKeys().remove(unconfirmed.toStoreKey(key)));",
             ""),
         of(
             "replay-ignores-later-put",
             "an eviction or its replay deletes although a put has begun since",
-            LEDGER,
+            UNCONFIRMED_WRITES_FILE,
             "if (latest == null) {",
             "if (latest == null && write.isPut) {",
             "(latest.isPut || write.isPut || !busy.isDone())",
@@ -68,31 +67,31 @@ final class ClaimMutations {
         of(
             "sweep-ignores-spared",
             "a clear deletes keys that its process has written since",
-            LEDGER,
+            UNCONFIRMED_WRITES_FILE,
             " && !clear.exemptKeys.containsKey(key)",
             ""),
         of(
             "short-put-revokes-nothing",
             "a load stores its result after a later put has expired",
-            WRITES,
+            ORDERED_WRITES_FILE,
             "return shortLived || ",
             "return "),
         of(
             "put-overtakes-delete",
             "a caller's put does not wait for a delete in progress",
-            WRITES,
-            "ledger.runningCommands(write.key)",
+            ORDERED_WRITES_FILE,
+            "unconfirmed.runningCommands(write.key)",
             "DONE"),
         of(
             "clear-misses-earlier-put",
             "a background put lands after a later clear has passed its key",
-            WRITES,
-            "new LinkedHashSet<>(ledger.putsWithin(clear))",
+            ORDERED_WRITES_FILE,
+            "new LinkedHashSet<>(unconfirmed.putsWithin(clear))",
             "new LinkedHashSet<>()"),
         of(
             "delete-before-revoke",
             "an eviction deletes the value first and the lease afterwards",
-            WRITES,
+            ORDERED_WRITES_FILE,
             "revoked = revocations.revoke(change);",
             "revoked = change.value() == null ? DONE : revocations.revoke(change);",
             "write.deleter.delete(write.key.bytes(), write.digest)",
@@ -113,19 +112,19 @@ final class ClaimMutations {
         of(
             "read-before-repair",
             "a process reads a key whose clear is unconfirmed",
-            WRITES,
-            "KeyWrite repair = ledger.evictIfCleared(key);",
+            ORDERED_WRITES_FILE,
+            "KeyWrite repair = unconfirmed.evictIfCleared(key);",
             "KeyWrite repair = null;"),
         of(
             "slow-put-revives-evicted",
             "a reader that outwaits a put trusts the value that was evicted before it",
-            WRITES,
+            ORDERED_WRITES_FILE,
             "write.guard != ReadGuard.DISTRUST",
             "write.isPut && !write.failed"),
         of(
             "commit-not-fenced",
             "a load that began before a commit stores its row afterwards",
-            FENCES,
+            REVOCATIONS_FILE,
             "revoke(keys, null, deleter, own)",
             "CompletableFuture.completedFuture(true)"));
   }

@@ -49,7 +49,7 @@ final class ClaimWorld extends FleetWorld {
   final String knownPrefix;
 
   final boolean exclusivePrefix;
-  private final int keys;
+  private final int keyCount;
   private final double backgroundWriteChance;
   private final double writeDuringLoadChance;
   private final long optionSeed;
@@ -68,7 +68,7 @@ final class ClaimWorld extends FleetWorld {
     maxBackgroundDelayNanos = random.nextBoolean() ? 5_000_000 : 100_000;
     knownPrefix = random.nextInt(4) == 0 ? "" : "c::";
     exclusivePrefix = random.nextBoolean();
-    keys = random.nextInt(1, KEYS.size() + 1);
+    keyCount = random.nextInt(1, KEYS.size() + 1);
     backgroundWriteChance = List.of(0.0, 0.8, 1.0).get(random.nextInt(3));
     writeDuringLoadChance = random.nextBoolean() ? 0 : 0.3;
     optionSeed = random.nextLong();
@@ -141,7 +141,7 @@ final class ClaimWorld extends FleetWorld {
   @Override
   void perform(Pod pod, Step step) {
     ClaimApp app = app(pod);
-    String key = KEYS.get((int) step.amount() % keys);
+    String key = KEYS.get((int) step.amount() % keyCount);
     KeyRange pattern = step.amount() % 3 == 0 ? SOME_KEYS : ALL;
     switch (step.kind()) {
       case PUT -> app.put(key);
@@ -156,7 +156,7 @@ final class ClaimWorld extends FleetWorld {
     }
   }
 
-  void noteIdleProcesses() {
+  void recordIdleProcesses() {
     for (ClaimApp app : apps.values()) {
       if (app.writes.isIdle()) {
         history.recordIdle(app.pod);
@@ -167,7 +167,7 @@ final class ClaimWorld extends FleetWorld {
   @Override
   void checkRecovery(long healedNanos) {
     pause(Duration.ofSeconds(5));
-    noteIdleProcesses();
+    recordIdleProcesses();
     for (Pod pod : pods) {
       ClaimApp app = app(pod);
       if (app.cache.queuedInvalidations() > 0

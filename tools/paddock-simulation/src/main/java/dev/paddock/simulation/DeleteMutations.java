@@ -11,9 +11,9 @@ import java.util.List;
 
 /** Deliberate bugs in how Paddock detects another client's DEL and reloads after it. */
 final class DeleteMutations {
-  private static final String RECEIPTS = ENGINE + "load/Receipts.java";
-  private static final String ACQUIRE = REDIS + "get_or_acquire.lua";
-  private static final String FILL = REDIS + "adopted_fill.lua";
+  private static final String RECEIPTS_FILE = ENGINE + "load/Receipts.java";
+  private static final String ACQUIRE_SCRIPT = REDIS + "get_or_acquire.lua";
+  private static final String FILL_SCRIPT = REDIS + "adopted_fill.lua";
 
   private DeleteMutations() {}
 
@@ -26,31 +26,31 @@ final class DeleteMutations {
         of(
             "no-confirmation",
             "the load after a plain delete is shared like any other",
-            RECEIPTS,
+            RECEIPTS_FILE,
             "load.reason == Reason.UNSEEN_DELETE",
             "false"),
         of(
             "no-receipt",
             "a load without waiters leaves no receipt",
-            FILL,
+            FILL_SCRIPT,
             "if leaves ~= RECEIPT or failed(",
             "if true or failed("),
         of(
             "confirmations-uncapped",
             "a method that deletes its own key is confirmed again and again",
-            ACQUIRE,
+            ACQUIRE_SCRIPT,
             "confirms < MAX_CONFIRMS and 'D' or 'X'",
             "'D'"),
         of(
             "cap-ends-too-soon",
             "a delete by a load that is still running starts a new series of confirming loads",
-            FILL,
+            FILL_SCRIPT,
             "return MAX_CONFIRMS + 1",
             "return 0"),
         of(
             "receipt-outlives-value",
             "an expiry looks like a plain delete",
-            RECEIPTS,
+            RECEIPTS_FILE,
             "ttlMillis - EXPIRY_MARGIN_MILLIS",
             "ttlMillis + EXPIRY_MARGIN_MILLIS"),
         of(
@@ -62,19 +62,19 @@ final class DeleteMutations {
         of(
             "unconfirmed-is-published",
             "the notification carries an unconfirmed value to other processes",
-            FILL,
+            FILL_SCRIPT,
             " and not unconfirmed and epoch",
             " and epoch"),
         of(
             "unconfirmed-is-served",
             "a waiter that asks again gets the unconfirmed value",
-            ACQUIRE,
+            ACQUIRE_SCRIPT,
             "elseif doubt == 'U' and v and",
             "elseif false and"),
         of(
             "confirmation-undoes-delete",
             "a confirming load is stored although its key was deleted again",
-            ACQUIRE,
+            ACQUIRE_SCRIPT,
             "if (window and v) or reason == 'C' then",
             "if window and v then"),
         of(
@@ -86,14 +86,14 @@ final class DeleteMutations {
         of(
             "auto-confirms-all",
             "by default, a herd on a cold key loads twice",
-            RECEIPTS,
+            RECEIPTS_FILE,
             "keysInDoubt.isInDoubt(load.flight.key())",
             "true"),
         of(
             "never-leaves-receipts",
             "a cache that confirms no loads leaves receipts",
-            RECEIPTS,
-            "setting == ConfirmLoads.NEVER",
+            RECEIPTS_FILE,
+            "confirmLoads == ConfirmLoads.NEVER",
             "false"));
   }
 }

@@ -5,7 +5,7 @@
 package dev.paddock.simulation;
 
 import dev.paddock.simulation.TrafficCall.Arrival;
-import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.TrafficCall.PlannedOutcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -48,12 +48,12 @@ final class DoubtChecks {
 
   private static boolean isDoneBy(TrafficCall call, long time) {
     return call.missedAt == TrafficCall.NEVER
-        || (call.transaction == null ? call.answeredAt : call.transaction.ended) < time;
+        || (call.transaction == null ? call.answeredAt : call.transaction.endedAt) < time;
   }
 
   /** Starts transactions steadily for about three load times, without overloading the source. */
   private void stream() {
-    long span = 3 * loadNanos + 10 * TrafficHistory.SLACK;
+    long span = 3 * loadNanos + 10 * TrafficHistory.TOLERANCE_NANOS;
     long gap = 3 * loadNanos / 2 / Math.min(world.shape.capacity, 6);
     for (long at = 0; at < span; at += gap) {
       world.scheduleTransaction(at, world.updates.reader(random), List.of(arrival()));
@@ -65,6 +65,6 @@ final class DoubtChecks {
   private Arrival arrival() {
     int process = random.nextInt(world.shape.processes);
     long work = random.nextLong(2 * loadNanos / 3, 3 * loadNanos / 2);
-    return new Arrival("steady" + calls++, process, KEY, 0, 0, Fate.VALUE, work, 0);
+    return new Arrival("steady" + calls++, process, KEY, 0, 0, PlannedOutcome.VALUE, work, 0);
   }
 }

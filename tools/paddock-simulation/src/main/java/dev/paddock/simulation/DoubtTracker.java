@@ -5,7 +5,7 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.TrafficHistory.SECOND;
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 
 import dev.paddock.ConfirmLoads;
 import java.util.ArrayList;
@@ -41,7 +41,8 @@ final class DoubtTracker {
     return setting == ConfirmLoads.ALWAYS
         || reports.stream()
             .filter(report -> report.process == process && history.isFaultFree(report.at))
-            .anyMatch(report -> report.at + SLACK <= time && time < report.at + DOUBT_NANOS);
+            .anyMatch(
+                report -> report.at + TOLERANCE_NANOS <= time && time < report.at + DOUBT_NANOS);
   }
 
   /** Returns whether the key can be in doubt at some time in the interval. */
@@ -49,6 +50,6 @@ final class DoubtTracker {
     return setting == ConfirmLoads.ALWAYS
         || reports.stream()
             .filter(report -> report.process == process && report.at <= to)
-            .anyMatch(report -> from < report.at + DOUBT_NANOS + SLACK);
+            .anyMatch(report -> from < report.at + DOUBT_NANOS + TOLERANCE_NANOS);
   }
 }

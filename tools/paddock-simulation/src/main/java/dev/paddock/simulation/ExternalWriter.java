@@ -103,7 +103,7 @@ final class ExternalWriter {
   /** Records a DEL of the value alone. Call it just before the command runs. */
   void beforeDelete(String key) {
     Removed removed =
-        world.valueAt(key) == null ? Removed.NOTHING : world.receipts(key).deleteValue();
+        world.valueAt(key) == null ? Removed.NOTHING : world.receipts(key).recordPlainDelete();
     world.history.recordDelete(key, new Delete(world.scheduler.now(), removed));
   }
 

@@ -37,7 +37,7 @@ final class FailSafeRule {
     // Wait until the hold-off of the last invalidation has passed.
     world.runUntil(TIMEOUT, () -> false);
     CallOptions<String, String> brief = options.timeToLive(TIME_TO_LIVE);
-    String stale = values.put(version, cache.configuration(), brief);
+    String stale = values.newPutValue(version, cache.configuration(), brief);
     world.runUntil(TIMEOUT, cache.putAsync(key, stale, brief)::isDone);
     world.runUntil(TIME_TO_LIVE.multipliedBy(2), () -> false);
     // Fetch the tag timestamps first, as a busy cache would, so that they age during the load.

@@ -194,14 +194,14 @@ final class FillRules {
       case "EXTEND" -> checkExtend(request, words, now, recordAfter);
       case "RELEASE" -> checkRelease(request, words, now, recordAfter);
       case "INVALIDATE" -> onInvalidate(request, words, now);
-      case "PUT" -> put(words);
+      case "PUT" -> onPut(words);
       default -> {}
     }
     recordEndsMillis = recordAfter == null ? Long.MAX_VALUE : now + recordAfter.ttlMillis();
-    noteFreshness(now);
+    updateFreshSince(now);
   }
 
-  private void noteFreshness(long now) {
+  private void updateFreshSince(long now) {
     Header header = header(server.state(value));
     if (header == null || now >= header.freshUntil) {
       freshSinceNanos = Long.MAX_VALUE;
@@ -286,7 +286,7 @@ final class FillRules {
               + (holdOffUntil - now)
               + " ms");
     }
-    if (text(valueBefore).startsWith(Values.FOREIGN) && !words.get(3).equals(lastEpoch)) {
+    if (text(valueBefore).startsWith(Values.FOREIGN_PREFIX) && !words.get(3).equals(lastEpoch)) {
       // The write of an instance without Paddock has ended the previous epoch.
       generation++;
     }
@@ -313,7 +313,7 @@ final class FillRules {
     if (!after.equals(before) && !after.equals(bytes)) {
       world.reportViolation(Invariant.I15, "ADOPTED_FILL of " + bytes + " stored " + after);
     }
-    if (before.startsWith(Values.FOREIGN)) {
+    if (before.startsWith(Values.FOREIGN_PREFIX)) {
       if (!after.equals(before) && !before.equals(valueAtGrant.get(grant.substring(0, 49)))) {
         world.reportViolation(
             Invariant.I9, "ADOPTED_FILL replaced " + before + ", written in mid-load");
@@ -469,7 +469,7 @@ final class FillRules {
     }
   }
 
-  private void put(List<String> words) {
+  private void onPut(List<String> words) {
     if (words.get(0).equals("STORED")) {
       endEpoch();
     }

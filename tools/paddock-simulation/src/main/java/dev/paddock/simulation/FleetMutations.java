@@ -163,8 +163,8 @@ final class FleetMutations {
             "without Redis, each process uses the whole limit",
             ENGINE + "limit/PermitLease.java",
             WorldType.LIMIT,
-            "allowed = fallbackShare();",
-            "allowed = limit.permits();"),
+            "allowedLoads = fallbackShare();",
+            "allowedLoads = limit.permits();"),
         Mutation.of(
             "no-reserved-permit",
             "loads without a connection may take every permit",

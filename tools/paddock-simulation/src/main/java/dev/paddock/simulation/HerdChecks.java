@@ -93,7 +93,7 @@ final class HerdChecks {
       }
     }
     world.awaitAnswers();
-    world.pause(Duration.ofNanos(TrafficHistory.SLACK));
+    world.pause(Duration.ofNanos(TrafficHistory.TOLERANCE_NANOS));
     int loads = loadsSince(start).size();
     if (loads < 1 || loads > (confirms && callers > 1 ? 2 : 1)) {
       world.reportViolation(
@@ -104,12 +104,12 @@ final class HerdChecks {
 
   private boolean mayBeInDoubt(long time) {
     return IntStream.range(0, world.shape.processes)
-        .anyMatch(process -> world.receipts(KEY).doubts.mayBeInDoubt(process, time, time));
+        .anyMatch(process -> world.receipts(KEY).doubtTracker.mayBeInDoubt(process, time, time));
   }
 
   /** Generates a transaction that changes nothing, and commits before its load is overdue. */
   private Behavior transaction() {
-    long rest = random.nextLong(5 * TrafficHistory.SLACK);
+    long rest = random.nextLong(5 * TrafficHistory.TOLERANCE_NANOS);
     return new Behavior(Change.NONE, true, world.shape.defersPuts, 0, rest, true);
   }
 
@@ -132,7 +132,7 @@ final class HerdChecks {
     world.writer.letMethodDelete(KEY);
     world.writer.delete(KEY);
     long start = world.scheduler.now();
-    long due = (LOADS_UNTIL_CAP + 1) * (loadNanos + TrafficHistory.SLACK);
+    long due = (LOADS_UNTIL_CAP + 1) * (loadNanos + TrafficHistory.TOLERANCE_NANOS);
     for (long at = 0; at < 2 * due; at += loadNanos / 3) {
       call(at);
     }
@@ -141,7 +141,7 @@ final class HerdChecks {
     long end =
         loadsSince(start).stream()
             .filter(load -> load.loadStart < start + due)
-            .filter(load -> load.loadNanos() > loadNanos + TrafficHistory.SLACK)
+            .filter(load -> load.loadNanos() > loadNanos + TrafficHistory.TOLERANCE_NANOS)
             .mapToLong(load -> load.loadEnd)
             .reduce(start + due, Math::max);
     List<TrafficCall> late = loadsSince(end);

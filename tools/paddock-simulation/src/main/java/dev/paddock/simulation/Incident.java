@@ -7,7 +7,7 @@ package dev.paddock.simulation;
 import static dev.paddock.simulation.TrafficShape.pick;
 
 import dev.paddock.simulation.TrafficCall.Arrival;
-import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.TrafficCall.PlannedOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -129,7 +129,7 @@ record Incident(
               "c::" + step.number() + "." + key,
               0,
               perUser ? random.nextInt(3) : 0,
-              Fate.VALUE,
+              PlannedOutcome.VALUE,
               hangs ? HANGS_NANOS : loadMillis * 1_000_000L,
               0));
     }

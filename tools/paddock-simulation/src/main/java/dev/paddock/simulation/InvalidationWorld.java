@@ -94,12 +94,12 @@ final class InvalidationWorld extends FleetWorld {
       VersionOracle.WriteStart begun = row.oracle.begin();
       done.whenComplete(
           (nothing, error) -> {
-            long version = row.oracle.guaranteedFloor(begun);
-            row.raiseOwnFloor(pod, begun, version);
+            long version = row.oracle.endWriteAndGetMinVersion(begun);
+            row.raiseOwnMinVersion(pod, begun, version);
             if (error == null && !(lenient && pod.queuedInvalidations > queuedBefore)) {
               scheduler.after(
                   invalidationLag(pod, change.byTag()).toNanos(),
-                  () -> row.oracle.raiseFloor(begun, version));
+                  () -> row.oracle.raiseMinVersion(begun, version));
             } else if (error == null || !pod.droppedInvalidation) {
               queued.add(new Queued(pod, row, begun, version));
             }
@@ -113,7 +113,7 @@ final class InvalidationWorld extends FleetWorld {
   @Override
   void onDataLost(int server, boolean rolledBack) {
     if (rolledBack) {
-      source.rows.forEach(SourceRow::redisRolledBack);
+      source.rows.forEach(SourceRow::onRedisRollback);
     }
   }
 
@@ -122,7 +122,7 @@ final class InvalidationWorld extends FleetWorld {
     pause(RECOVERY.plus(invalidationLag(pods.get(0), settings.tagged)));
     for (Queued write : queued) {
       if (pods.contains(write.pod)) {
-        write.row.oracle.raiseFloor(write.begun, write.version);
+        write.row.oracle.raiseMinVersion(write.begun, write.version);
       }
     }
     source.readAll(pods);

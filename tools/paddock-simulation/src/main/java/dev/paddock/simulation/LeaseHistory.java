@@ -52,7 +52,7 @@ final class LeaseHistory {
   void onExtended(long token) {
     for (GrantedLease mine : grantedLeases) {
       if (mine.lease.fencingToken() == token) {
-        mine.noteExtension();
+        mine.recordExtension();
       }
     }
   }
@@ -235,7 +235,7 @@ final class LeaseHistory {
     }
 
     /** Records an extension. The deadline never moves back, even if the wall clock has jumped. */
-    void noteExtension() {
+    void recordExtension() {
       long until = endOfValidity();
       if (until - validUntilClock > 0) {
         validUntilClock = until;

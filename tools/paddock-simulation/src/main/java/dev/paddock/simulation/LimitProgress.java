@@ -23,7 +23,7 @@ final class LimitProgress {
 
   private final LimitWorld world;
   private final int permits;
-  private int keys;
+  private int keyCount;
 
   LimitProgress(LimitWorld world) {
     this.world = world;
@@ -76,7 +76,7 @@ final class LimitProgress {
       calls.add(
           get(
               pod,
-              "key" + ++keys,
+              "key" + ++keyCount,
               (key, context) ->
                   world
                       .query(
@@ -100,7 +100,7 @@ final class LimitProgress {
     boolean refreshes = world.random.nextBoolean();
     for (int i = 0; i < 6 * permits; i++) {
       if (refreshes) {
-        busy.call("refresh", cache.refresh("key" + ++keys, loader(busy, slow)));
+        busy.call("refresh", cache.refresh("key" + ++keyCount, loader(busy, slow)));
       } else {
         get(busy, slow);
       }
@@ -140,7 +140,7 @@ final class LimitProgress {
   }
 
   private CompletableFuture<?> get(Pod pod, Duration time) {
-    return get(pod, "key" + ++keys, loader(pod, time));
+    return get(pod, "key" + ++keyCount, loader(pod, time));
   }
 
   private static CompletableFuture<?> get(Pod pod, String key, AsyncLoader<String, String> loader) {

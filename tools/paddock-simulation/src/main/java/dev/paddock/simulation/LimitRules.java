@@ -5,10 +5,10 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.TrafficHistory.SECOND;
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.simulation.TrafficCall.Ending;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -71,7 +71,7 @@ final class LimitRules {
   private final long timeout;
 
   /** The time allowed for every process to get permits and see its own loads time out. */
-  private final long noticeNanos;
+  private final long detectionNanos;
 
   LimitRules(TrafficWorld world, TrafficLimit limit) {
     this.world = world;
@@ -81,17 +81,17 @@ final class LimitRules {
     this.loads = history.calls.stream().filter(TrafficCall::ranLoad).toList();
     this.timeout = Math.max(SECOND, world.shape.timeoutMillis * 1_000_000L);
     long round = Math.max(timeout, timeout * world.shape.processes / limit.permits());
-    this.noticeNanos = 2 * timeout + 3 * round;
+    this.detectionNanos = 2 * timeout + 3 * round;
   }
 
   void check() {
     loads.stream().filter(load -> history.isFaultFree(load.loadStart)).forEach(this::checkRunning);
     history.calls.stream().filter(TrafficCall::isRejected).forEach(this::checkRejected);
     if (incident != null && incident.stallMillis() > 0) {
-      checkOutage(world.source.stalledFrom + noticeNanos, world.source.stalledUntil);
+      checkOutage(world.source.stalledFrom + detectionNanos, world.source.stalledUntil);
     }
-    if (incident != null && incident.hasSlowKeys() && !world.planned().isEmpty()) {
-      checkHealthyKeys(world.planned().get(0).start + noticeNanos);
+    if (incident != null && incident.hasSlowKeys() && !world.plannedCalls().isEmpty()) {
+      checkHealthyKeys(world.plannedCalls().get(0).start + detectionNanos);
     }
   }
 
@@ -128,7 +128,7 @@ final class LimitRules {
 
   private void checkRejected(TrafficCall call) {
     long now = call.answeredAt;
-    if (now - call.missedAt < TrafficWorld.MAX_WAIT.toNanos() - SLACK
+    if (now - call.missedAt < TrafficWorld.MAX_WAIT.toNanos() - TOLERANCE_NANOS
         && !mayHaveFoundQueueFull(call)
         && !keepsTimingOut(call, load -> sharesCache(load, call))
         && !waitedThroughOtherCachesTimeouts(call)
@@ -163,7 +163,9 @@ final class LimitRules {
                     && !other.equals(call)
                     && other.missedAt <= now
                     && Math.max(other.missedAt, other.waitEnd())
-                            + (other.awaitedResult() ? SLACK : SECOND / 10 + SLACK)
+                            + (other.awaitedResult()
+                                ? TOLERANCE_NANOS
+                                : SECOND / 10 + TOLERANCE_NANOS)
                         >= now);
   }
 
@@ -173,7 +175,8 @@ final class LimitRules {
   }
 
   private boolean waitedThroughOtherCachesTimeouts(TrafficCall call) {
-    return call.answeredAt - call.missedAt >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - SLACK
+    return call.answeredAt - call.missedAt
+            >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - TOLERANCE_NANOS
         && keepsTimingOut(call, call::sharesProcess);
   }
 
@@ -185,22 +188,24 @@ final class LimitRules {
             .sorted(Comparator.comparingLong(load -> load.loadEnd))
             .toList();
     int[] timeouts =
-        IntStream.range(0, own.size()).filter(i -> own.get(i).ending == Ending.TIMED_OUT).toArray();
+        IntStream.range(0, own.size())
+            .filter(i -> own.get(i).loadStatus == LoadStatus.TIMED_OUT)
+            .toArray();
     int last = timeouts.length - 1;
     if (last < 1 || isRare(own, timeouts)) {
       return false;
     }
     boolean recovered =
-        own.stream().skip(timeouts[last]).anyMatch(load -> load.ending == Ending.VALUE);
+        own.stream().skip(timeouts[last]).anyMatch(load -> load.loadStatus == LoadStatus.VALUE);
     long since = call.answeredAt - own.get(timeouts[last]).loadEnd;
-    return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + SLACK;
+    return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + TOLERANCE_NANOS;
   }
 
   /** Returns whether the last timeout follows a long pause, or recent ones are many loads apart. */
   private boolean isRare(List<TrafficCall> own, int[] timeouts) {
     int last = timeouts.length - 1;
     long pause = own.get(timeouts[last]).loadEnd - own.get(timeouts[last - 1]).loadEnd;
-    return pause > IDLE_TIMEOUTS * timeout + SLACK
+    return pause > IDLE_TIMEOUTS * timeout + TOLERANCE_NANOS
         || IntStream.rangeClosed(1, Math.min(3, last))
             .allMatch(
                 back -> timeouts[last] - timeouts[last - back] > back * LOADS_PER_RARE_TIMEOUT);
@@ -217,7 +222,7 @@ final class LimitRules {
       return;
     }
     List<TrafficCall> healthy =
-        world.planned().stream()
+        world.plannedCalls().stream()
             .filter(call -> call.start >= noticed && !Incident.hangs(call.arrival))
             .toList();
     long failed = healthy.stream().filter(TrafficCall::isRejected).count();

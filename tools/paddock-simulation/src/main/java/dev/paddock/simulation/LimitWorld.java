@@ -31,7 +31,7 @@ final class LimitWorld extends FleetWorld {
 
   final LoadLimit limit;
   final LoadCounter loadCounter;
-  private final int keys;
+  private final int outerKeyCount;
   private final boolean nesting;
 
   LimitWorld(Setup setup, boolean traced) {
@@ -42,7 +42,7 @@ final class LimitWorld extends FleetWorld {
             random.nextInt(1, random.nextBoolean() ? 3 : 7),
             random.nextBoolean() ? LoadLimit.DEFAULT_LEASE_TIME : choices.millis(200, 1_000));
     loadCounter = new LoadCounter(this, limit);
-    keys = random.nextBoolean() ? 8 : 1_000;
+    outerKeyCount = random.nextBoolean() ? 8 : 1_000;
     nesting = random.nextInt(4) > 0;
   }
 
@@ -92,7 +92,7 @@ final class LimitWorld extends FleetWorld {
   /** Picks a key. Few inner keys are in use at once, so nested loads wait for other processes. */
   private String key(int level) {
     return level == OUTER
-        ? "outer" + random.nextInt(keys)
+        ? "outer" + random.nextInt(outerKeyCount)
         : "inner" + scheduler.now() / 1_000_000_000 + "-" + random.nextInt(2);
   }
 
@@ -170,7 +170,7 @@ final class LimitWorld extends FleetWorld {
 
   @Override
   void onDataLost(int server, boolean rolledBack) {
-    loadCounter.permitsLost();
+    loadCounter.onPermitsLost();
   }
 
   @Override

@@ -119,7 +119,7 @@ final class LoadCounter {
   }
 
   /** Exempts loads for one lease time, in which holders may still use permits that Redis lost. */
-  void permitsLost() {
+  void onPermitsLost() {
     exemptFor(limit.leaseTime());
   }
 

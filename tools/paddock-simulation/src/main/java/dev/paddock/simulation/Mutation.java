@@ -256,8 +256,8 @@ record Mutation(
             "a holder is told of the loss after the validity has ended",
             ENGINE + "lease/HeldLease.java",
             WorldType.LEASE,
-            "this::onLossTimer, leftNanos() - marginNanos);",
-            "this::onLossTimer, leftNanos() + marginNanos);"),
+            "this::onLossTimer, leftNanos() - lossWarningMarginNanos);",
+            "this::onLossTimer, leftNanos() + lossWarningMarginNanos);"),
         of(
             "unconditional-commit",
             "COMMIT writes the token although another holds the lease there by now",

@@ -54,7 +54,7 @@ final class MutationTable {
           "injected bug");
     }
     for (Mutation mutation : chosen) {
-      Row row = new Row(mutation, caught(mutation, threads));
+      Row row = new Row(mutation, runUntilCaught(mutation, threads));
       rows.add(row);
       if (!json) {
         out.printf(
@@ -81,7 +81,7 @@ final class MutationTable {
     return missed == 0 ? 0 : 1;
   }
 
-  List<String> caught(Mutation mutation, int threads) throws Exception {
+  List<String> runUntilCaught(Mutation mutation, int threads) throws Exception {
     MutantLoader loader = MutantLoader.of(mutation, mutation.mutatedSource(home));
     Class<?> inside = loader.loadClass(MutantRun.class.getName());
     Object result =

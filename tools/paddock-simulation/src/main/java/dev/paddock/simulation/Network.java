@@ -24,14 +24,14 @@ final class Network {
   private final long[][] lastRequestArrival;
   private final long[][] lastReplyArrival;
   private final long[][] linkDelay;
-  private final int[][] requestBlocks;
-  private final int[][] replyBlocks;
-  private final int[] down;
+  private final int[][] partitionsDroppingRequests;
+  private final int[][] partitionsDroppingReplies;
+  private final int[] outageCounts;
   private long stalledUntil;
   private boolean faultFree;
   private boolean dropsNotifications;
-  private int absentServer = -1;
-  private RequestFate absentFate = RequestFate.NOT_SENT;
+  private int unreachableServer = -1;
+  private RequestFate unreachableFate = RequestFate.NOT_SENT;
 
   Network(
       Scheduler scheduler,
@@ -47,9 +47,9 @@ final class Network {
     lastRequestArrival = new long[processes][servers];
     lastReplyArrival = new long[processes][servers];
     linkDelay = new long[processes][servers];
-    requestBlocks = new int[processes][servers];
-    replyBlocks = new int[processes][servers];
-    down = new int[servers];
+    partitionsDroppingRequests = new int[processes][servers];
+    partitionsDroppingReplies = new int[processes][servers];
+    outageCounts = new int[servers];
     for (Kind kind :
         new Kind[] {Kind.SLOW, Kind.LOST_REQUEST, Kind.LOST_REPLY, Kind.BROKEN, Kind.DUPLICATE}) {
       // Most duplicates are harmless, so inject more of them to find those that are not.
@@ -58,8 +58,8 @@ final class Network {
   }
 
   void partition(int process, int server, boolean to, boolean from, int by) {
-    requestBlocks[process][server] += to ? by : 0;
-    replyBlocks[process][server] += from ? by : 0;
+    partitionsDroppingRequests[process][server] += to ? by : 0;
+    partitionsDroppingReplies[process][server] += from ? by : 0;
   }
 
   void delay(int process, int server, long nanos) {
@@ -71,16 +71,16 @@ final class Network {
     stalledUntil = Math.max(stalledUntil, scheduler.now() + nanos);
   }
 
-  void down(int server, int by) {
-    down[server] += by;
+  void adjustOutageCount(int server, int by) {
+    outageCounts[server] += by;
   }
 
   /** Runs a check while one server refuses all requests, or loses them if it is silent. */
   void withoutServer(int server, boolean silent, Runnable check) {
-    absentServer = server;
-    absentFate = silent ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
+    unreachableServer = server;
+    unreachableFate = silent ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
     check.run();
-    absentServer = -1;
+    unreachableServer = -1;
   }
 
   /** Drops all further pub/sub messages. Requests and replies are unaffected. */
@@ -144,13 +144,15 @@ final class Network {
     RequestFate fate = RequestFate.DELIVERED;
     if (message && dropsNotifications) {
       fate = RequestFate.LOST_REQUEST;
-    } else if (server == absentServer) {
-      fate = absentFate;
-    } else if (down[server] > 0) {
+    } else if (server == unreachableServer) {
+      fate = unreachableFate;
+    } else if (outageCounts[server] > 0) {
       fate = random.nextBoolean() ? RequestFate.NOT_SENT : RequestFate.BROKEN_BEFORE;
-    } else if (message ? replyBlocks[process][server] > 0 : requestBlocks[process][server] > 0) {
+    } else if (message
+        ? partitionsDroppingReplies[process][server] > 0
+        : partitionsDroppingRequests[process][server] > 0) {
       fate = RequestFate.LOST_REQUEST;
-    } else if (replyBlocks[process][server] > 0) {
+    } else if (partitionsDroppingReplies[process][server] > 0) {
       fate = RequestFate.LOST_REPLY;
     } else if (!faultFree) {
       if (shouldInject(Kind.LOST_REQUEST)) {

@@ -144,7 +144,7 @@ class OutboxWorld extends FleetWorld {
       var unused =
           delivered.thenAccept(
               confirmed -> {
-                row.raiseOwnFloor(pod, begun, begun.version());
+                row.raiseOwnMinVersion(pod, begun, begun.version());
                 if (confirmed) {
                   scheduler.after(
                       invalidationLag(pod, change.byTag()).toNanos(),
@@ -174,7 +174,7 @@ class OutboxWorld extends FleetWorld {
   @Override
   void onDataLost(int server, boolean rolledBack) {
     if (rolledBack) {
-      source.rows.forEach(SourceRow::redisRolledBack);
+      source.rows.forEach(SourceRow::onRedisRollback);
     }
   }
 

@@ -10,8 +10,8 @@ import java.util.List;
 
 /** Deliberate bugs in how calls wait for a load limit's permit, and when they give up. */
 final class PermitMutations {
-  private static final String POLICY = ENGINE + "load/WaitPolicy.java";
-  private static final String WASTED = ENGINE + "limit/TimeoutBalance.java";
+  private static final String WAIT_POLICY_FILE = ENGINE + "load/WaitPolicy.java";
+  private static final String TIMEOUT_BALANCE_FILE = ENGINE + "limit/TimeoutBalance.java";
 
   private PermitMutations() {}
 
@@ -24,85 +24,85 @@ final class PermitMutations {
         of(
             "permit-wait-never-ends",
             "a call waits for a permit although it would have timed out long ago",
-            POLICY,
+            WAIT_POLICY_FILE,
             "timeoutBalance.hasOutlasted(call.firstStartNanos(), 1)",
             "false"),
         of(
             "queued-callers-stay",
             "the callers of a process's own queued load never give up",
             ENGINE + "load/LoadPermits.java",
-            "parts.answers().endFutileWaits();",
+            "parts.responder().endFutileWaits();",
             ""),
         of(
             "remote-callers-stay",
             "callers that wait for another process's queued load never give up",
             ENGINE + "load/Acquisition.java",
-            "answers.endFutileWaits();",
+            "responder.endFutileWaits();",
             ""),
         of(
             "one-timeout-ends-wait",
             "a single timeout ends the wait for a permit",
-            POLICY,
-            "!timeoutBalance.reaches(2)",
-            "!timeoutBalance.reaches(1)"),
+            WAIT_POLICY_FILE,
+            "!timeoutBalance.hasRecentTimeouts(2)",
+            "!timeoutBalance.hasRecentTimeouts(1)"),
         of(
             "caches-count-alone",
             "a cache ignores the timeouts of the other caches on its limit",
-            POLICY,
-            "limiter.timeoutBalance.reaches(2)",
+            WAIT_POLICY_FILE,
+            "limiter.timeoutBalance.hasRecentTimeouts(2)",
             "false"),
         of(
             "shared-wait-too-short",
             "other caches' timeouts end a wait as soon as the cache's own",
-            POLICY,
+            WAIT_POLICY_FILE,
             "SHARED_LIMIT_TIMEOUTS = 3;",
             "SHARED_LIMIT_TIMEOUTS = 1;"),
         of(
             "results-do-not-count",
             "rare timeouts add up, however many loads succeed between them",
-            WASTED,
+            TIMEOUT_BALANCE_FILE,
             "timedOut ? share : -share",
             "timedOut ? share : 0"),
         of(
             "timeouts-never-lapse",
             "an idle process remembers an outage forever",
-            WASTED,
+            TIMEOUT_BALANCE_FILE,
             "IDLE_EXPIRY_FACTOR = 10;",
             "IDLE_EXPIRY_FACTOR = 10_000;"),
         of(
             "old-timeouts-add-up",
             "one timeout revives an outage that has long ended",
-            WASTED,
+            TIMEOUT_BALANCE_FILE,
             "isRecent() ? netTimeouts : 0",
             "netTimeouts"),
         of(
             "healthy-keys-leave",
             "a key that has not timed out leaves the queue as soon as a slow one",
-            POLICY,
+            WAIT_POLICY_FILE,
             "&& recentUnstored.isTimingOut(call.storeKey)",
             ""),
         of(
             "recovery-unnoticed",
             "calls give up long after their process has loaded a value again",
-            WASTED,
+            TIMEOUT_BALANCE_FILE,
             "RECOVERY_EXPIRY_FACTOR = 2;",
             "RECOVERY_EXPIRY_FACTOR = 10;"),
         of(
             "permit-wait-too-short",
             "a healthy key does not wait for a permit while others time out",
-            WASTED,
+            TIMEOUT_BALANCE_FILE,
             "env.nanoTime() - startNanos >= timeouts * timeoutNanos",
             "true"),
         of(
             "slow-keys-queue",
             "a key that has timed out queues as long as a healthy one",
-            POLICY,
-            "timeoutBalance.reaches(TimeoutBalance.MAX_TIMEOUTS)",
+            WAIT_POLICY_FILE,
+            "timeoutBalance.hasRecentTimeouts(TimeoutBalance.MAX_TIMEOUTS)",
             "false"),
         of(
             "other-arguments-queue",
             "a key that has timed out still queues for callers with other arguments",
-            POLICY,
+            WAIT_POLICY_FILE,
             "&& recentUnstored.isTimingOut(call.storeKey)",
             "&& recentUnstored.failureFor(call) != null && recentUnstored.failureFor(call).isFor(call.claimant())"),
         of(

@@ -5,7 +5,7 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.TrafficCall.NEVER;
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 
 import dev.paddock.testkit.RedisRequest;
 import java.util.ArrayList;
@@ -51,15 +51,17 @@ final class PermitShortages {
 
   /** Returns whether a load may have been queued for a permit at some time in the interval. */
   boolean overlaps(long from, long to) {
-    return shortageStart <= to + SLACK
-        || periods.stream().anyMatch(each -> each.from <= to + SLACK && each.to >= from - SLACK);
+    return shortageStart <= to + TOLERANCE_NANOS
+        || periods.stream()
+            .anyMatch(
+                each -> each.from <= to + TOLERANCE_NANOS && each.to >= from - TOLERANCE_NANOS);
   }
 
   /** Returns the earliest time at which a load that starts now may have been queued. */
   long queuedSince(long now) {
     long from = Math.min(shortageStart, now);
     for (Period each : periods) {
-      from = each.to >= now - SLACK ? Math.min(from, each.from) : from;
+      from = each.to >= now - TOLERANCE_NANOS ? Math.min(from, each.from) : from;
     }
     return from;
   }

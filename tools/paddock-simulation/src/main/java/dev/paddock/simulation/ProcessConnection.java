@@ -26,7 +26,8 @@ final class ProcessConnection implements RedisTransport {
     this.raw = raw;
   }
 
-  private <T extends @Nullable Object> CompletionStage<T> received(CompletionStage<T> stage) {
+  private <T extends @Nullable Object> CompletionStage<T> completeOnMachine(
+      CompletionStage<T> stage) {
     CompletableFuture<T> future = new CompletableFuture<>();
     stage.whenComplete(
         (value, error) ->
@@ -43,29 +44,29 @@ final class ProcessConnection implements RedisTransport {
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return received(raw.get(key));
+    return completeOnMachine(raw.get(key));
   }
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
     List<CompletionStage<byte @Nullable []>> all = new ArrayList<>();
-    raw.getAll(keys).forEach(each -> all.add(received(each)));
+    raw.getAll(keys).forEach(each -> all.add(completeOnMachine(each)));
     return all;
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return received(raw.evalsha(sha1, keys, args));
+    return completeOnMachine(raw.evalsha(sha1, keys, args));
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return received(raw.eval(script, keys, args));
+    return completeOnMachine(raw.eval(script, keys, args));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return received(raw.timeMicros(key));
+    return completeOnMachine(raw.timeMicros(key));
   }
 
   @Override
@@ -82,7 +83,7 @@ final class ProcessConnection implements RedisTransport {
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
     HintSubscription subscription =
         raw.subscribe(channel, message -> machine.receive(() -> onMessage.accept(message)));
-    CompletionStage<Boolean> ready = received(subscription.ready());
+    CompletionStage<Boolean> ready = completeOnMachine(subscription.ready());
     return new HintSubscription() {
       @Override
       public CompletionStage<Boolean> ready() {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Prints progress, and ends the simulation at its time limit or on Ctrl-C. Thread-safe. */
 final class Progress {
-  static final long EVERY_NANOS = TimeUnit.SECONDS.toNanos(3);
+  static final long PRINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** How long the JVM waits after Ctrl-C for the current runs and the report. */
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 30;
@@ -22,7 +22,7 @@ final class Progress {
   private final long beginNanos = System.nanoTime();
   private final long limitNanos;
   private final @Nullable PrintWriter out;
-  private final AtomicLong nextNanos = new AtomicLong(EVERY_NANOS);
+  private final AtomicLong nextNanos = new AtomicLong(PRINT_INTERVAL_NANOS);
   private final CountDownLatch reported = new CountDownLatch(1);
   private volatile boolean interrupted;
 
@@ -36,7 +36,9 @@ final class Progress {
   boolean shouldStop(LongSupplier worlds) {
     long elapsed = System.nanoTime() - beginNanos;
     long next = nextNanos.get();
-    if (out != null && elapsed >= next && nextNanos.compareAndSet(next, elapsed + EVERY_NANOS)) {
+    if (out != null
+        && elapsed >= next
+        && nextNanos.compareAndSet(next, elapsed + PRINT_INTERVAL_NANOS)) {
       out.println(line(worlds.getAsLong(), elapsed));
       out.flush();
     }

@@ -43,7 +43,7 @@ final class ReceiptRules {
       boolean detectsDeletes,
       int confirmingLoads) {}
 
-  final DoubtTracker doubts;
+  final DoubtTracker doubtTracker;
   private final TrafficWorld world;
   private final String key;
   private final ConfirmLoads setting;
@@ -61,7 +61,7 @@ final class ReceiptRules {
     this.world = world;
     this.key = key;
     this.setting = world.shape.confirmLoads;
-    this.doubts = new DoubtTracker(world.history, setting);
+    this.doubtTracker = new DoubtTracker(world.history, setting);
   }
 
   void onEvicted() {
@@ -71,7 +71,7 @@ final class ReceiptRules {
   }
 
   /** Records another client's DEL, and returns the kind of value that it removes. */
-  Removed deleteValue() {
+  Removed recordPlainDelete() {
     deleted = true;
     return unconfirmed ? Removed.UNCONFIRMED_VALUE : Removed.VALUE;
   }
@@ -97,9 +97,9 @@ final class ReceiptRules {
     long now = world.scheduler.now();
     boolean followsDelete = reply.get(6).endsWith("D");
     if (deleted && (followsDelete || reply.get(6).endsWith("X"))) {
-      doubts.add(process, now);
+      doubtTracker.add(process, now);
     }
-    boolean inDoubt = doubts.isInDoubt(process, now);
+    boolean inDoubt = doubtTracker.isInDoubt(process, now);
     requests.put(
         RedisText.arg(request, 0).substring(0, 33) + reply.get(3),
         new StateAtRequest(
@@ -122,7 +122,8 @@ final class ReceiptRules {
     // The key may come into doubt during the load.
     boolean allowed =
         (then.confirmable || load.mayWrite())
-            && doubts.mayBeInDoubt(load.arrival.process(), load.missedAt, world.scheduler.now());
+            && doubtTracker.mayBeInDoubt(
+                load.arrival.process(), load.missedAt, world.scheduler.now());
     if (load.unconfirmed && !allowed) {
       world.reportViolation(
           Invariant.I35, "the value of " + load + " was left unconfirmed for no reason");

@@ -25,7 +25,7 @@ final class SavePlans {
   private SavePlans() {}
 
   static Plan generate(TrafficShape shape, SplittableRandom random) {
-    return shape.ordinary ? ordinaryTraffic(shape, random) : randomTraffic(shape, random);
+    return shape.ordinaryTraffic ? ordinaryTraffic(shape, random) : randomTraffic(shape, random);
   }
 
   /** Plans ordinary traffic: once a minute, each cached row is saved during a stream of calls. */

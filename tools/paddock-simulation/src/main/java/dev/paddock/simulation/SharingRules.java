@@ -5,10 +5,10 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.TrafficHistory.SECOND;
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.simulation.TrafficCall.Ending;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -68,10 +68,10 @@ final class SharingRules {
             .filter(load -> call.answer != null && call.answer.equals(load.outcome))
             .findAny()
             .orElse(null);
-    if (from != null && from.ending == Ending.TIMED_OUT) {
+    if (from != null && from.loadStatus == LoadStatus.TIMED_OUT) {
       checkSharedFailure(call, from);
     } else if (from == null
-        || from.ending != Ending.VALUE
+        || from.loadStatus != LoadStatus.VALUE
         || from.releasedAt > call.answeredAt
         || !from.sharesTenant(call)) {
       world.reportViolation(Invariant.I25, call + " got " + call.answer + " from " + from);
@@ -99,7 +99,7 @@ final class SharingRules {
     if (history.redisAlwaysAnswered
         && !world.shape.hasTenants
         && here.size() == 1
-        && here.get(0).ending == Ending.VALUE
+        && here.get(0).loadStatus == LoadStatus.VALUE
         && here.get(0).loadStart > call.missedAt
         && here.get(0).releasedAt < call.loadStart
         && key.otherLoads(call, 0, call.loadStart).noneMatch(TrafficCall::yieldedNoValue)
@@ -116,8 +116,8 @@ final class SharingRules {
    */
   private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
     return history.isFaultFree(call.loadStart)
-        && call.loadStart - load.releasedAt <= SLACK
-        && (key.isInvalidated(load, call.loadStart) || WaitingRules.mayHedge(call, load));
+        && call.loadStart - load.releasedAt <= TOLERANCE_NANOS
+        && (key.mayBeInvalidated(load, call.loadStart) || WaitingRules.mayHedge(call, load));
   }
 
   private void checkSharedFailure(TrafficCall call, TrafficCall from) {
@@ -126,7 +126,8 @@ final class SharingRules {
         world.shortages.mayHaveDelayed(call)
             || (world.limit != null && !history.isFaultFree(call.answeredAt));
     // A caller may leave the queue just as another load ends.
-    List<TrafficCall> streak = timeoutStreak(call, call.answeredAt - (queued ? SLACK : 0), false);
+    List<TrafficCall> streak =
+        timeoutStreak(call, call.answeredAt - (queued ? TOLERANCE_NANOS : 0), false);
     Invariant invariant = queued ? Invariant.I47 : Invariant.I28;
     if (world.shape.hasTenants
         || !from.sharesProcess(call)
@@ -139,7 +140,8 @@ final class SharingRules {
         && !isOverload(timeoutStreak(call, call.answeredAt - 1, false))) {
       world.reportViolation(
           Invariant.I28, call + " got a failure after " + streak.size() + " timeouts");
-    } else if (!streak.isEmpty() && from.loadEnd < streak.get(streak.size() - 1).loadEnd - SLACK) {
+    } else if (!streak.isEmpty()
+        && from.loadEnd < streak.get(streak.size() - 1).loadEnd - TOLERANCE_NANOS) {
       world.reportViolation(invariant, call + " got the failure of " + from + ", not the latest");
     }
   }
@@ -166,13 +168,13 @@ final class SharingRules {
     for (int i = key.loads().size() - 1; i >= 0; i--) {
       TrafficCall load = key.loads().get(i);
       if (load.releasedAt > time
-          || load.ending == Ending.CANCELLED
+          || load.loadStatus == LoadStatus.CANCELLED
           || !(strict || load.sharesProcess(call))) {
         continue;
       }
-      if (load.ending != Ending.TIMED_OUT) {
+      if (load.loadStatus != LoadStatus.TIMED_OUT) {
         // Other processes learn of this outcome after a short delay.
-        streak.removeIf(timeout -> strict && timeout.loadEnd <= load.releasedAt + SLACK);
+        streak.removeIf(timeout -> strict && timeout.loadEnd <= load.releasedAt + TOLERANCE_NANOS);
         break;
       }
       if (load.sharesProcess(call)) {
@@ -189,7 +191,7 @@ final class SharingRules {
   /** Returns whether a hit, or ten load times without a call, ended the streak after a timeout. */
   private boolean endsStreak(TrafficCall timeout, long until, boolean strict) {
     long last = timeout.loadEnd;
-    long limit = 10 * timeout.loadNanos() + (strict ? -SLACK : SLACK);
+    long limit = 10 * timeout.loadNanos() + (strict ? -TOLERANCE_NANOS : TOLERANCE_NANOS);
     for (TrafficCall call : key.calls()) {
       if (!call.sharesProcess(timeout)
           || call.start > until
@@ -218,7 +220,8 @@ final class SharingRules {
         && !cannotShareTimeout(load, streak.get(streak.size() - 1))
         && !mayHaveSkippedCommitWait(load)
         && key.calls().stream()
-            .noneMatch(call -> call.sharesProcess(load) && hasLostTwoLoads(call, load.loadStart));
+            .noneMatch(
+                call -> call.sharesProcess(load) && mayHaveSeenTwoLostLeases(call, load.loadStart));
   }
 
   /**
@@ -231,31 +234,33 @@ final class SharingRules {
         && key.loads().stream()
             .anyMatch(
                 load ->
-                    load.ending == Ending.TIMED_OUT
-                        && load.loadEnd > waiter.missedAt - SLACK
+                    load.loadStatus == LoadStatus.TIMED_OUT
+                        && load.loadEnd > waiter.missedAt - TOLERANCE_NANOS
                         && load.loadEnd <= waiter.loadStart);
   }
 
   /** Returns whether a transaction with deferred puts may have declined to wait for a commit. */
   private boolean mayHaveSkippedCommitWait(TrafficCall call) {
     return call.hasDeferredPuts
-        && key.otherLoads(call, call.loadStart - SLACK, call.loadStart)
+        && key.otherLoads(call, call.loadStart - TOLERANCE_NANOS, call.loadStart)
             .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
   }
 
   /** Returns whether the waiter may have seen two loads lose their leases, and so needs none. */
-  private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
+  private boolean mayHaveSeenTwoLostLeases(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
-        && key.otherLoads(waiter, waiter.missedAt, time).filter(load -> isLost(load, time)).count()
+        && key.otherLoads(waiter, waiter.missedAt, time)
+                .filter(load -> mayHaveLostLease(load, time))
+                .count()
             >= 2;
   }
 
   /**
    * Returns whether a load may have lost its lease by cancellation, invalidation or a late commit.
    */
-  private boolean isLost(TrafficCall load, long time) {
-    return load.ending == Ending.CANCELLED
-        || key.isInvalidated(load, time)
+  private boolean mayHaveLostLease(TrafficCall load, long time) {
+    return load.loadStatus == LoadStatus.CANCELLED
+        || key.mayBeInvalidated(load, time)
         || Math.min(load.releasedAt, time) - load.loadEnd >= COMMIT_WAIT;
   }
 
@@ -263,7 +268,7 @@ final class SharingRules {
     if (!earlier.equals(load)
         && earlier.runsWithin(load.loadStart, load.loadStart)
         && !WaitingRules.mayHedge(load, earlier)
-        && !key.isInvalidated(earlier, load.loadStart)) {
+        && !key.mayBeInvalidated(earlier, load.loadStart)) {
       world.reportViolation(Invariant.I28, load + " loaded beside " + earlier + " under overload");
     }
   }

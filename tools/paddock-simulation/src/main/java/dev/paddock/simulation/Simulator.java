@@ -30,7 +30,7 @@ final class Simulator {
 
   private final List<WorldType> kinds;
   private final ReentrantLock lock = new ReentrantLock();
-  private final List<FailedRun> found = new ArrayList<>();
+  private final List<FailedRun> failedRuns = new ArrayList<>();
   private final Map<Kind, Long> faultCounts = new EnumMap<>(Kind.class);
   private final TrafficReport traffic = new TrafficReport();
   private final AtomicLong runCount = new AtomicLong();
@@ -102,7 +102,7 @@ final class Simulator {
       if (violation != null) {
         lock.lock();
         try {
-          found.add(new FailedRun(kind, seed, null, violation));
+          failedRuns.add(new FailedRun(kind, seed, null, violation));
         } finally {
           lock.unlock();
         }
@@ -134,14 +134,14 @@ final class Simulator {
   private boolean hasFailure() {
     lock.lock();
     try {
-      return !found.isEmpty();
+      return !failedRuns.isEmpty();
     } finally {
       lock.unlock();
     }
   }
 
   List<FailedRun> failures() {
-    return found;
+    return failedRuns;
   }
 
   long runCount() {

@@ -121,8 +121,8 @@ final class Source {
       Pod pod, String verb, SourceRow row, CompletableFuture<@Nullable String> answer) {
     long began = world.scheduler.now();
     long rollbacks = row.oracle.rollbacks();
-    long own = row.ownFloor(pod);
-    long fleet = row.oracle.floor();
+    long own = row.ownMinVersion(pod);
+    long fleet = row.oracle.minVersion();
     String what = verb + " " + row.key;
     var unused =
         pod.call(what, answer)

@@ -13,7 +13,7 @@ final class SourceRow {
   final String key;
   final List<String> tags;
   final VersionOracle oracle = new VersionOracle();
-  private final Map<Pod, Long> ownFloors = new HashMap<>();
+  private final Map<Pod, Long> ownMinVersions = new HashMap<>();
 
   SourceRow(String key, String... tags) {
     this.key = key;
@@ -25,18 +25,18 @@ final class SourceRow {
   }
 
   /** Returns the oldest version that the process's own writes allow, even if Redis missed them. */
-  long ownFloor(Pod pod) {
-    return ownFloors.getOrDefault(pod, 0L);
+  long ownMinVersion(Pod pod) {
+    return ownMinVersions.getOrDefault(pod, 0L);
   }
 
-  void raiseOwnFloor(Pod pod, VersionOracle.WriteStart write, long version) {
+  void raiseOwnMinVersion(Pod pod, VersionOracle.WriteStart write, long version) {
     if (write.rollbacks() == oracle.rollbacks()) {
-      ownFloors.merge(pod, version, Math::max);
+      ownMinVersions.merge(pod, version, Math::max);
     }
   }
 
-  void redisRolledBack() {
+  void onRedisRollback() {
     oracle.onRollback();
-    ownFloors.clear();
+    ownMinVersions.clear();
   }
 }

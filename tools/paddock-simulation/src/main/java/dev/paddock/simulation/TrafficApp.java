@@ -23,8 +23,8 @@ import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.simulation.TrafficCall.Arrival;
-import dev.paddock.simulation.TrafficCall.Ending;
-import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
+import dev.paddock.simulation.TrafficCall.PlannedOutcome;
 import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
 import java.sql.SQLTimeoutException;
@@ -103,7 +103,7 @@ final class TrafficApp {
       return done(redis.del(bytes(key)));
     }
     evict(key);
-    return settled(key);
+    return awaitPendingWrites(key);
   }
 
   private void end(Transaction transaction) {
@@ -112,14 +112,14 @@ final class TrafficApp {
     if (commits) {
       transaction.changes.forEach(world.writer::commit);
       for (String key : transaction.changes.keySet()) {
-        fenced = fenceIfEvicted(transaction, key);
+        fenced = revokeLeasesIfEvicted(transaction, key);
       }
     } else {
       transaction.rollbackSteps.values().forEach(Runnable::run);
     }
     fenced.thenRun(
         () -> {
-          transaction.ended = now();
+          transaction.endedAt = now();
           transaction.committed.complete(commits);
         });
   }
@@ -128,7 +128,8 @@ final class TrafficApp {
     writes.evict(new Writes.Change(new KeyRange(key, false), null, redis, List.of()));
   }
 
-  private CompletableFuture<?> fenceIfEvicted(@Nullable Transaction transaction, String key) {
+  private CompletableFuture<?> revokeLeasesIfEvicted(
+      @Nullable Transaction transaction, String key) {
     return transaction == null || !transaction.hasEvicted(key) || world.isControl
         ? DONE
         : writes
@@ -138,7 +139,7 @@ final class TrafficApp {
   }
 
   /** Waits for this process's pending writes to a key. Completes with false if one has failed. */
-  private CompletableFuture<Boolean> settled(String key) {
+  private CompletableFuture<Boolean> awaitPendingWrites(String key) {
     Writes.Pending pending = writes.pending(bytes(key));
     return pending == null ? DONE : pending.settled();
   }
@@ -170,7 +171,8 @@ final class TrafficApp {
 
     CompletableFuture<?> run() {
       world.history.add(call);
-      boolean leaves = arrival.fate() == Fate.LEAVES || arrival.fate() == Fate.INTERRUPT;
+      boolean leaves =
+          arrival.fate() == PlannedOutcome.LEAVES || arrival.fate() == PlannedOutcome.INTERRUPT;
       if (leaves && call.transaction == null) {
         world.scheduler.after(arrival.leavesAfterNanos(), this::cancel);
       }
@@ -192,7 +194,7 @@ final class TrafficApp {
     }
 
     private CompletableFuture<byte @Nullable []> read() {
-      return settled(redisKey)
+      return awaitPendingWrites(redisKey)
           .thenCompose(
               trusted -> trusted ? redis.get(redisKey) : failedFuture(new TimeoutException()));
     }
@@ -232,7 +234,7 @@ final class TrafficApp {
       // The Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.
       return world.isControl
           ? load(null)
-          : (hasDeferredPut() ? DONE : fenceIfEvicted(call.transaction, redisKey))
+          : (hasDeferredPut() ? DONE : revokeLeasesIfEvicted(call.transaction, redisKey))
               .thenCompose(
                   fenced ->
                       new ClaimLoop<>(key, () -> claimant, null, null)
@@ -290,11 +292,11 @@ final class TrafficApp {
       call.loadStart = now();
       call.earliestLeaseAt = world.shortages.queuedSince(now());
       call.askedForLease =
-          lastLeaseRequests.getOrDefault(redisKey, -1L) >= now() - TrafficHistory.SLACK;
+          lastLeaseRequests.getOrDefault(redisKey, -1L) >= now() - TrafficHistory.TOLERANCE_NANOS;
       call.lastReadSucceeded = lastReadSucceeded;
       pod.trace(() -> arrival.name() + " LOADS " + redisKey);
       CompletableFuture<Boolean> query = world.source.query(arrival.workNanos(), this::readRow);
-      boolean goesOn = arrival.fate() == Fate.LEAVES && load != null && load.isGranted();
+      boolean goesOn = arrival.fate() == PlannedOutcome.LEAVES && load != null && load.isGranted();
       cancelled
           .thenCompose(gone -> goesOn ? done(requireNonNull(load).grant().whenNoWaiters()) : DONE)
           .thenRun(() -> query.cancel(false));
@@ -302,7 +304,7 @@ final class TrafficApp {
           .<@Nullable String>handleAsync((done, failure) -> end(failure), pod.machine.executor())
           .thenCompose(
               value ->
-                  (call.ending == Ending.VALUE ? put(load, requireNonNull(value)) : DONE)
+                  (call.loadStatus == LoadStatus.VALUE ? put(load, requireNonNull(value)) : DONE)
                       .<@Nullable String>thenApply(put -> value));
     }
 
@@ -325,18 +327,21 @@ final class TrafficApp {
                 case CANCELLATION -> new CancellationException();
                 default -> null;
               };
-      String value = arrival.fate() == Fate.NULL ? null : arrival.name();
+      String value = arrival.fate() == PlannedOutcome.NULL ? null : arrival.name();
       if (failure instanceof CancellationException && !call.awaitedResult()) {
-        call.ending = Ending.CANCELLED;
+        call.loadStatus = LoadStatus.CANCELLED;
       } else if (failure != null) {
-        call.ending = queryFailure != null ? Ending.TIMED_OUT : Ending.FAILED;
+        call.loadStatus = queryFailure != null ? LoadStatus.TIMED_OUT : LoadStatus.FAILED;
       } else {
-        call.ending = value == null || arrival.fate() == Fate.VETO ? Ending.UNSTORED : Ending.VALUE;
+        call.loadStatus =
+            value == null || arrival.fate() == PlannedOutcome.VETO
+                ? LoadStatus.UNSTORED
+                : LoadStatus.VALUE;
       }
       call.loadEnd = now();
       call.releasedAt = now();
       call.outcome = failure == null ? value : failure;
-      pod.trace(() -> "the load of " + arrival.name() + " ENDS: " + call.ending);
+      pod.trace(() -> "the load of " + arrival.name() + " ENDS: " + call.loadStatus);
       if (failure != null) {
         throw new CompletionException(failure);
       }
@@ -353,7 +358,8 @@ final class TrafficApp {
         transaction.committed.thenRun(
             () ->
                 world.scheduler.after(
-                    TrafficHistory.SLACK, () -> call.cachedAfterEnd = world.valueAt(redisKey)));
+                    TrafficHistory.TOLERANCE_NANOS,
+                    () -> call.cachedAfterEnd = world.valueAt(redisKey)));
       }
       if (transaction == null || !transaction.behavior.defersPuts()) {
         return store(load, value);
@@ -370,7 +376,7 @@ final class TrafficApp {
             if (commits) {
               store(load, value);
             } else {
-              call.ending = Ending.FAILED;
+              call.loadStatus = LoadStatus.FAILED;
               if (load != null) {
                 load.skip();
               }
@@ -381,12 +387,12 @@ final class TrafficApp {
 
     private CompletableFuture<Boolean> store(@Nullable OpenLoad load, String value) {
       world.scheduler.after(
-          TrafficHistory.SLACK, () -> call.stored = world.valueAt(redisKey) != null);
+          TrafficHistory.TOLERANCE_NANOS, () -> call.stored = world.valueAt(redisKey) != null);
       if (load == null || !load.isGranted()) {
         return set(value);
       }
       if (world.shape.hasTenants) {
-        return signal(load, value);
+        return writeAndNotify(load, value);
       }
       return load.fill(bytes(value), TTL, DONE, false)
           .thenCompose(
@@ -397,10 +403,10 @@ final class TrafficApp {
     }
 
     /** Does the same as {@link OpenLoad#writeAndNotify}, without blocking. */
-    private CompletableFuture<Boolean> signal(OpenLoad load, String value) {
+    private CompletableFuture<Boolean> writeAndNotify(OpenLoad load, String value) {
       boolean writes = load.grant().isStorable();
       return (writes ? set(value) : DONE)
-          .thenCompose(written -> announce(load.grant()))
+          .thenCompose(written -> notifyWaiters(load.grant()))
           .thenApply(
               fill -> {
                 if (writes && fill == Fill.REFUSED) {

@@ -11,7 +11,7 @@ final class TrafficCall {
   static final long NEVER = Long.MAX_VALUE / 2;
 
   /** The planned behavior of a call: how its method ends, or how its caller gives up. */
-  enum Fate {
+  enum PlannedOutcome {
     VALUE,
     NULL,
     VETO,
@@ -26,7 +26,7 @@ final class TrafficCall {
     INTERRUPT
   }
 
-  enum Ending {
+  enum LoadStatus {
     VALUE,
     /** The result was null, or the application declined to cache it, as with {@code unless}. */
     UNSTORED,
@@ -44,7 +44,7 @@ final class TrafficCall {
       String key,
       int tenant,
       int user,
-      Fate fate,
+      PlannedOutcome fate,
       long workNanos,
       long leavesAfterNanos) {}
 
@@ -69,7 +69,7 @@ final class TrafficCall {
 
   long cancelledAt = NEVER;
   long answeredAt = NEVER;
-  @Nullable Ending ending;
+  @Nullable LoadStatus loadStatus;
 
   /** The version of the row that the load's query read. */
   int version;
@@ -137,12 +137,12 @@ final class TrafficCall {
   }
 
   boolean hasFailed() {
-    return ending == Ending.FAILED || ending == Ending.TIMED_OUT;
+    return loadStatus == LoadStatus.FAILED || loadStatus == LoadStatus.TIMED_OUT;
   }
 
   /** Returns whether the load failed, or returned null or another result that is not cached. */
   boolean yieldedNoValue() {
-    return hasFailed() || ending == Ending.UNSTORED;
+    return hasFailed() || loadStatus == LoadStatus.UNSTORED;
   }
 
   long waitEnd() {

@@ -62,7 +62,7 @@ final class TrafficConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     throw new UnsupportedOperationException("these applications evict only single keys");
   }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Records the calls, writes and Redis faults of a {@link TrafficWorld}, for the final checks. */
 final class TrafficHistory {
   /** The tolerance of timing checks in nanoseconds: a few round trips to a healthy Redis. */
-  static final long SLACK = 10_000_000L;
+  static final long TOLERANCE_NANOS = 10_000_000L;
 
   static final long SECOND = 1_000_000_000L;
 
@@ -31,7 +31,7 @@ final class TrafficHistory {
      * also affected by a delete between its grant and its start.
      */
     boolean mayInvalidate(TrafficCall load, long time) {
-      long from = load.loadStart - (removed == Removed.UNCONFIRMED_VALUE ? SLACK : 0);
+      long from = load.loadStart - (removed == Removed.UNCONFIRMED_VALUE ? TOLERANCE_NANOS : 0);
       return removed != Removed.NOTHING && from <= at && at <= time;
     }
   }
@@ -72,12 +72,13 @@ final class TrafficHistory {
     boolean isOutdated(TrafficCall load, long time) {
       return writes.stream()
           .filter(write -> load.loadStart <= write.at && write.at <= time)
-          .anyMatch(write -> !write.isPut || !isDeleted(write.at, load.releasedAt + SLACK));
+          .anyMatch(
+              write -> !write.isPut || !isDeleted(write.at, load.releasedAt + TOLERANCE_NANOS));
     }
 
     /** Returns whether a write may have revoked a load's lease, or removed its value, by then. */
-    boolean isInvalidated(TrafficCall load, long time) {
-      return isWritten(load.earliestLeaseAt - SLACK, time)
+    boolean mayBeInvalidated(TrafficCall load, long time) {
+      return isWritten(load.earliestLeaseAt - TOLERANCE_NANOS, time)
           || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time));
     }
 
@@ -134,7 +135,7 @@ final class TrafficHistory {
 
   /** Returns whether the time is before the first Redis fault, or after recovery. */
   boolean isFaultFree(long time) {
-    return time + 2 * SLACK < firstFault || time >= recoveredAt;
+    return time + 2 * TOLERANCE_NANOS < firstFault || time >= recoveredAt;
   }
 
   long inProgressAt(long time) {

@@ -10,8 +10,8 @@ import java.util.List;
 
 /** Deliberate bugs in when callers wait for a load, share its outcome or run their own. */
 final class TrafficMutations {
-  private static final String POLICY = ENGINE + "load/WaitPolicy.java";
-  private static final String RECENT = ENGINE + "load/RecentUnstoredLoads.java";
+  private static final String WAIT_POLICY_FILE = ENGINE + "load/WaitPolicy.java";
+  private static final String RECENT_UNSTORED_FILE = ENGINE + "load/RecentUnstoredLoads.java";
 
   private TrafficMutations() {}
 
@@ -37,19 +37,19 @@ final class TrafficMutations {
         of(
             "hedges-do-not-double",
             "hedged loads follow each other at a fixed interval",
-            POLICY,
+            WAIT_POLICY_FILE,
             "(millis << load.hedges()) + later",
             "millis + later"),
         of(
             "failures-run-in-turn",
             "waiters retry one at a time, however many loads fail",
-            POLICY,
+            WAIT_POLICY_FILE,
             "|| again\n                || (isAdaptive() && state == State.BYPASSED)",
             ""),
         of(
             "first-failure-frees-all",
             "all waiters load after a single failure",
-            POLICY,
+            WAIT_POLICY_FILE,
             "alone ? NextStep.ALONE : NextStep.RETRY",
             "NextStep.ALONE"),
         of(
@@ -62,18 +62,18 @@ final class TrafficMutations {
             "commits-wait-in-turn",
             "a transaction that holds puts waits for another's commit",
             ENGINE + "load/Hedging.java",
-            "call.claimant().holdsPuts()",
+            "call.claimant().hasDeferredPuts()",
             "false"),
         of(
             "no-bypass",
             "new callers wait although the key's loads are vetoed",
-            RECENT,
+            RECENT_UNSTORED_FILE,
             "? State.BYPASSED : State.NORMAL",
             "? State.NORMAL : State.NORMAL"),
         of(
             "bypass-never-ends",
             "a bypass lasts until a value is stored",
-            RECENT,
+            RECENT_UNSTORED_FILE,
             "key.bypassed && key.bypassUntilNanos - now > 0",
             "key.bypassed"),
         of(
@@ -85,13 +85,13 @@ final class TrafficMutations {
         of(
             "overload-unnoticed",
             "an overloaded source gets every caller's load",
-            RECENT,
+            RECENT_UNSTORED_FILE,
             "MIN_TIMEOUTS_FOR_OVERLOAD = 5;",
             "MIN_TIMEOUTS_FOR_OVERLOAD = 5_000;"),
         of(
             "overload-too-soon",
             "two timeouts are enough to pass a failure on",
-            RECENT,
+            RECENT_UNSTORED_FILE,
             "MIN_TIMEOUTS_FOR_OVERLOAD = 5;",
             "MIN_TIMEOUTS_FOR_OVERLOAD = 2;"),
         of(
@@ -103,7 +103,7 @@ final class TrafficMutations {
         of(
             "overload-ignores-connection",
             "a caller that has a connection gets the timeout of one that had none",
-            RECENT,
+            RECENT_UNSTORED_FILE,
             "!caller.holdsConnection()",
             "true"),
         of(
@@ -115,7 +115,7 @@ final class TrafficMutations {
         of(
             "never-hedged",
             "an overdue load is not hedged",
-            POLICY,
+            WAIT_POLICY_FILE,
             "if (load.phase() == Phase.QUEUED) {",
             "if (true) {"),
         of(

@@ -4,12 +4,12 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
-import dev.paddock.simulation.TrafficCall.Ending;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -41,7 +41,7 @@ final class TrafficReport {
 
     /** Compares the totals. Mean latency must exceed the control's by 10% plus 2 ms to be worse. */
     boolean isWorse(List<TrafficCall> calls, List<TrafficCall> control) {
-      long margin = this == LATENCY ? total(control) / 10 + calls.size() * SLACK / 5 : 0;
+      long margin = this == LATENCY ? total(control) / 10 + calls.size() * TOLERANCE_NANOS / 5 : 0;
       return total(calls) > total(control) + margin;
     }
   }
@@ -139,22 +139,22 @@ final class TrafficReport {
 
   void add(TrafficWorld run, TrafficWorld without) {
     runs++;
-    paddock.add(run.planned());
-    control.add(without.planned());
-    if (run.shape.ordinary) {
+    paddock.add(run.plannedCalls());
+    control.add(without.plannedCalls());
+    if (run.shape.ordinaryTraffic) {
       oldKeys.addAll(run.writer.oldKeys);
       oldKeysOfControl.addAll(without.writer.oldKeys);
       updates.addAll(run.updates.counts);
       updatesOfControl.addAll(without.updates.counts);
     }
     Map<TrafficCall.Arrival, TrafficCall> controlCalls =
-        without.planned().stream().collect(toMap(call -> call.arrival, call -> call));
+        without.plannedCalls().stream().collect(toMap(call -> call.arrival, call -> call));
     for (Measure measure : Measure.values()) {
-      if (!measure.isWorse(run.planned(), without.planned())) {
+      if (!measure.isWorse(run.plannedCalls(), without.plannedCalls())) {
         continue;
       }
       Map<Cause, Long> excess = new EnumMap<>(Cause.class);
-      for (TrafficCall call : run.planned()) {
+      for (TrafficCall call : run.plannedCalls()) {
         TrafficCall controlCall = requireNonNull(controlCalls.get(call.arrival));
         long more = measure.of.applyAsLong(call) - measure.of.applyAsLong(controlCall);
         if (more > 0) {
@@ -184,16 +184,20 @@ final class TrafficReport {
     if (!run.history.isFaultFree(call.answeredAt) && call.start < run.history.faultsEnd) {
       return Cause.REDIS;
     }
-    if (call.waitEnd() - call.missedAt <= SLACK) {
+    if (call.waitEnd() - call.missedAt <= TOLERANCE_NANOS) {
       return controlCall.ranLoad() ? Cause.SOURCE : Cause.LATER;
     }
     TrafficHistory.KeyHistory key = run.history.of(call.arrival.key());
     long end = call.waitEnd();
-    List<TrafficCall> awaited = key.otherLoads(call, call.missedAt, end - SLACK).toList();
+    List<TrafficCall> awaited = key.otherLoads(call, call.missedAt, end - TOLERANCE_NANOS).toList();
     Map<Cause, Predicate<TrafficCall>> causes = new EnumMap<>(Cause.class);
-    causes.put(Cause.TENANT, load -> load.ending == Ending.VALUE && !load.sharesTenant(call));
-    causes.put(Cause.COMMIT, load -> load.loadEnd + SLACK < Math.min(load.releasedAt, end));
-    causes.put(Cause.LOST, load -> load.ending == Ending.CANCELLED || key.isInvalidated(load, end));
+    causes.put(
+        Cause.TENANT, load -> load.loadStatus == LoadStatus.VALUE && !load.sharesTenant(call));
+    causes.put(
+        Cause.COMMIT, load -> load.loadEnd + TOLERANCE_NANOS < Math.min(load.releasedAt, end));
+    causes.put(
+        Cause.LOST,
+        load -> load.loadStatus == LoadStatus.CANCELLED || key.mayBeInvalidated(load, end));
     causes.put(Cause.FAILED, TrafficCall::hasFailed);
     causes.put(Cause.UNSTORED, TrafficCall::yieldedNoValue);
     causes.values().removeIf(test -> awaited.stream().noneMatch(test));

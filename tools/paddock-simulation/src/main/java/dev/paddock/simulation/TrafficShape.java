@@ -6,7 +6,7 @@ package dev.paddock.simulation;
 
 import dev.paddock.ConfirmLoads;
 import dev.paddock.simulation.TrafficCall.Arrival;
-import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.TrafficCall.PlannedOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It has 1 to 16 processes, streams and herds of calls, and load times that may be heavy-tailed.
  * It may add evictions, puts, read-only transactions that defer their puts, tenants that share a
- * lease, and temporary faults of Redis and the source. {@link Fate} lists how a load can end, apart
- * from a timeout.
+ * lease, and temporary faults of Redis and the source. {@link PlannedOutcome} lists how a load can
+ * end, apart from a timeout.
  */
 final class TrafficShape {
   static final List<Kind> SOURCE_FAULTS = List.of(Kind.DATABASE_STALL, Kind.DATABASE_DOWN);
@@ -34,11 +34,14 @@ final class TrafficShape {
   private static final List<ConfirmLoads> SETTINGS =
       List.of(ConfirmLoads.AUTO, ConfirmLoads.AUTO, ConfirmLoads.ALWAYS, ConfirmLoads.NEVER);
 
-  /** The minimum load time. It exceeds {@link TrafficHistory#SLACK}, so loads can be told apart. */
+  /**
+   * The minimum load time. It exceeds {@link TrafficHistory#TOLERANCE_NANOS}, so loads can be told
+   * apart.
+   */
   static final long SHORTEST_LOAD_NANOS = 20_000_000L;
 
   /** Whether the run has only reads and saves, with default settings and no faults. */
-  final boolean ordinary;
+  final boolean ordinaryTraffic;
 
   final ConfirmLoads confirmLoads;
 
@@ -76,7 +79,7 @@ final class TrafficShape {
   final int transactionalThirds;
 
   /** The possible outcomes of a call, by key. Each call picks one at random. */
-  private final List<List<Fate>> fates = new ArrayList<>();
+  private final List<List<PlannedOutcome>> outcomesByKey = new ArrayList<>();
 
   /** The incident that supplies the plan and the calls, or null for random traffic. */
   final @Nullable Incident incident;
@@ -89,11 +92,11 @@ final class TrafficShape {
     capacity = incident.capacity();
     timeoutMillis = incident.timeoutMillis();
     keys = 1;
-    fates.add(List.of(Fate.VALUE));
+    outcomesByKey.add(List.of(PlannedOutcome.VALUE));
     spread = 0;
     warm = true;
     confirmLoads = ConfirmLoads.AUTO;
-    ordinary = false;
+    ordinaryTraffic = false;
     deletesOwnKey = false;
     hasTenants = false;
     transactions = false;
@@ -106,12 +109,12 @@ final class TrafficShape {
     incident = null;
     updates = kind == WorldType.UPDATES;
     boolean deletes = kind == WorldType.DELETES || updates;
-    ordinary = deletes && random.nextBoolean();
-    boolean unusualDeletes = deletes && !ordinary;
+    ordinaryTraffic = deletes && random.nextBoolean();
+    boolean unusualDeletes = deletes && !ordinaryTraffic;
     confirmLoads = unusualDeletes ? pick(random, SETTINGS) : ConfirmLoads.AUTO;
     deletesOwnKey = unusualDeletes && !updates && random.nextInt(4) == 0;
     processes = random.nextInt(1, random.nextBoolean() ? 5 : 17);
-    transactions = !ordinary && random.nextInt(4) == 0;
+    transactions = !ordinaryTraffic && random.nextInt(4) == 0;
     keys = transactions ? random.nextInt(2, 9) : random.nextInt(1, 4);
     hasTenants = !deletes && random.nextInt(5) == 0;
     perUser = random.nextInt(4) == 0;
@@ -120,18 +123,19 @@ final class TrafficShape {
     spread = pick(random, List.of(0.0, 0.3, 1.3));
     capacity = pick(random, List.of(2, 8, 64));
     timeoutMillis = Math.max(3 * medianMillis, pick(random, List.of(500, 2_000, 10_000)));
-    List<Fate> unusual = List.of(Fate.values()).subList(1, Fate.values().length);
-    boolean plain = ordinary || random.nextInt(3) == 0;
+    List<PlannedOutcome> unusual =
+        List.of(PlannedOutcome.values()).subList(1, PlannedOutcome.values().length);
+    boolean plain = ordinaryTraffic || random.nextInt(3) == 0;
     for (int key = 0; key < keys; key++) {
-      List<Fate> ofKey = new ArrayList<>();
+      List<PlannedOutcome> ofKey = new ArrayList<>();
       for (int i = plain ? 0 : random.nextInt(4); i > 0; i--) {
-        Fate fate = pick(random, unusual);
+        PlannedOutcome fate = pick(random, unusual);
         ofKey.addAll(List.of(fate, fate, fate));
       }
       for (int i = ofKey.isEmpty() ? 1 : pick(random, List.of(0, 1, 6)); i > 0; i--) {
-        ofKey.add(Fate.VALUE);
+        ofKey.add(PlannedOutcome.VALUE);
       }
-      fates.add(ofKey);
+      outcomesByKey.add(ofKey);
     }
     defersPuts = !updates || random.nextBoolean();
     transactionalThirds = updates ? random.nextInt(4) : 0;
@@ -158,7 +162,7 @@ final class TrafficShape {
         key(key),
         hasTenants ? random.nextInt(2) : 0,
         perUser ? random.nextInt(3) : 0,
-        pick(random, fates.get(key)),
+        pick(random, outcomesByKey.get(key)),
         Math.max(SHORTEST_LOAD_NANOS, (long) work),
         SHORTEST_LOAD_NANOS + random.nextLong(2_000_000L * medianMillis));
   }
@@ -224,6 +228,6 @@ final class TrafficShape {
             spread,
             capacity,
             timeoutMillis,
-            fates);
+            outcomesByKey);
   }
 }

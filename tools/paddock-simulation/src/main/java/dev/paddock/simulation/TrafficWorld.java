@@ -14,7 +14,7 @@ import dev.paddock.internal.client.Placement;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.simulation.TrafficCall.Arrival;
-import dev.paddock.simulation.TrafficCall.Fate;
+import dev.paddock.simulation.TrafficCall.PlannedOutcome;
 import dev.paddock.simulation.Transaction.Behavior;
 import dev.paddock.simulation.Transaction.Change;
 import dev.paddock.spi.StoreKey;
@@ -64,7 +64,7 @@ final class TrafficWorld extends FleetWorld {
   private final Map<String, ReceiptRules> receipts = new HashMap<>();
 
   /** The calls of the plan, without those that prepare the run or check its recovery. */
-  private List<TrafficCall> planned = List.of();
+  private List<TrafficCall> plannedCalls = List.of();
 
   /**
    * Creates a run. The load limit is drawn separately, so that drawing it does not alter the calls.
@@ -134,8 +134,8 @@ final class TrafficWorld extends FleetWorld {
     return control;
   }
 
-  List<TrafficCall> planned() {
-    return planned;
+  List<TrafficCall> plannedCalls() {
+    return plannedCalls;
   }
 
   @Override
@@ -197,7 +197,8 @@ final class TrafficWorld extends FleetWorld {
 
   /** Creates a call whose load takes the median time and returns a value. */
   Arrival plainCall(String name, int process, String key) {
-    return new Arrival(name, process, key, 0, 0, Fate.VALUE, shape.medianMillis * 1_000_000L, 0);
+    return new Arrival(
+        name, process, key, 0, 0, PlannedOutcome.VALUE, shape.medianMillis * 1_000_000L, 0);
   }
 
   private void callOnce(String name, int process, String key) {
@@ -231,7 +232,7 @@ final class TrafficWorld extends FleetWorld {
         }
       }
       case SAVE -> {
-        if (shape.updates && (shape.ordinary || own.nextInt(4) > 0)) {
+        if (shape.updates && (shape.ordinaryTraffic || own.nextInt(4) > 0)) {
           updates.begin(step, own);
         } else {
           writer.begin(TrafficShape.key((int) step.amount()), own);
@@ -330,7 +331,7 @@ final class TrafficWorld extends FleetWorld {
 
   /** Returns whether a call waited, and neither a Redis fault nor the load limit can explain it. */
   boolean waitsOnlyForLoads(TrafficCall call) {
-    return call.waitEnd() - call.missedAt > TrafficHistory.SLACK
+    return call.waitEnd() - call.missedAt > TrafficHistory.TOLERANCE_NANOS
         && history.isFaultFree(call.waitEnd())
         && !shortages.mayHaveDelayed(call);
   }
@@ -426,7 +427,7 @@ final class TrafficWorld extends FleetWorld {
    */
   private boolean mayTakeOverEarly(int process, String key) {
     long now = scheduler.now();
-    return receipts(key).doubts.mayBeInDoubt(process, now, now)
+    return receipts(key).doubtTracker.mayBeInDoubt(process, now, now)
         && history.calls.stream()
             .filter(call -> call.mayWrite() && call.arrival.process() == process)
             .filter(call -> call.arrival.key().equals(key))
@@ -440,7 +441,7 @@ final class TrafficWorld extends FleetWorld {
   @Override
   void checkRecovery(long healedNanos) {
     pause(Duration.ofMinutes(3));
-    planned = List.copyOf(history.calls);
+    plannedCalls = List.copyOf(history.calls);
     if (isControl) {
       return;
     }
@@ -450,10 +451,10 @@ final class TrafficWorld extends FleetWorld {
       callOnce("last" + i, i % shape.processes, TrafficShape.key(0));
     }
     awaitAnswers();
-    if (hasSaves(kind) && !shape.ordinary) {
+    if (hasSaves(kind) && !shape.ordinaryTraffic) {
       new HerdChecks(this).run();
     }
-    if (shape.updates && !shape.ordinary) {
+    if (shape.updates && !shape.ordinaryTraffic) {
       new DoubtChecks(this).run();
     }
     pause(Duration.ofSeconds(1));

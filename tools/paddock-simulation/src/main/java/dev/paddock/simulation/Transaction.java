@@ -58,7 +58,7 @@ final class Transaction {
   /** The actions to run on rollback, by key. */
   final Map<String, Runnable> rollbackSteps = new TreeMap<>();
 
-  long ended = TrafficCall.NEVER;
+  long endedAt = TrafficCall.NEVER;
 
   Transaction(Behavior behavior) {
     this.behavior = behavior;

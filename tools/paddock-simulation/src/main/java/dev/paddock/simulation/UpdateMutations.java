@@ -10,9 +10,9 @@ import java.util.List;
 
 /** Deliberate bugs in how transactions load, and in how keys load after another client's DEL. */
 final class UpdateMutations {
-  private static final String DOUBTS = ENGINE + "load/KeysInDoubt.java";
-  private static final String RECEIPTS = ENGINE + "load/Receipts.java";
-  private static final String COMMIT_RULE = ENGINE + "client/UncommittedLoad.java";
+  private static final String KEYS_IN_DOUBT_FILE = ENGINE + "load/KeysInDoubt.java";
+  private static final String RECEIPTS_FILE = ENGINE + "load/Receipts.java";
+  private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "client/UncommittedLoad.java";
 
   private UpdateMutations() {}
 
@@ -25,37 +25,37 @@ final class UpdateMutations {
         of(
             "doubt-never-begins",
             "an unseen delete puts no key in doubt",
-            DOUBTS,
-            "setting == ConfirmLoads.AUTO",
+            KEYS_IN_DOUBT_FILE,
+            "confirmLoads == ConfirmLoads.AUTO",
             "false"),
         of(
             "doubt-never-ends",
             "a key stays in doubt after an hour",
-            DOUBTS,
+            KEYS_IN_DOUBT_FILE,
             "HOURS.toNanos(1)",
             "DAYS.toNanos(1)"),
         of(
             "doubt-confirms-nothing",
             "a shared load of a key in doubt is not confirmed",
-            RECEIPTS,
+            RECEIPTS_FILE,
             "keysInDoubt.isInDoubt(load.flight.key())",
-            "setting == ConfirmLoads.ALWAYS"),
+            "confirmLoads == ConfirmLoads.ALWAYS"),
         of(
             "transaction-waits",
             "a read-write transaction shares a load of a key in doubt",
-            DOUBTS,
+            KEYS_IN_DOUBT_FILE,
             "caller.mayWrite() && isInDoubt(key)",
             "false"),
         of(
             "transactions-never-share",
             "a herd of read-write transactions loads any key once each",
-            DOUBTS,
+            KEYS_IN_DOUBT_FILE,
             "caller.mayWrite() && isInDoubt(key)",
             "caller.mayWrite()"),
         of(
             "own-load-is-shared",
             "waiters get a transaction's value for a key in doubt",
-            RECEIPTS,
+            RECEIPTS_FILE,
             "load.flight.mode == FlightMode.IN_DOUBT",
             "false"),
         of(
@@ -67,37 +67,37 @@ final class UpdateMutations {
         of(
             "no-second-eviction",
             "the old row stays if it keeps an evicting transaction's value out",
-            COMMIT_RULE,
+            UNCOMMITTED_LOAD_FILE,
             "completedFuture(keptOut && evicted)",
             "completedFuture(false)"),
         of(
             "no-eviction-after-delete",
             "the old row stays if it keeps a deleting transaction's value out",
-            COMMIT_RULE,
+            UNCOMMITTED_LOAD_FILE,
             "grant.findsDifferentValue(bytes)",
             "completedFuture(false)"),
         of(
             "superseded-fill-ignored",
             "a transaction evicts again only if its fill is refused",
-            COMMIT_RULE,
+            UNCOMMITTED_LOAD_FILE,
             " || fill == Fill.SUPERSEDED",
             ""),
         of(
             "rollback-keeps-value",
             "an evicting transaction's row stays cached after its rollback",
-            COMMIT_RULE,
+            UNCOMMITTED_LOAD_FILE,
             "evictsAtRollback.set(evicted || ",
             "evictsAtRollback.set("),
         of(
             "rollback-keeps-last-value",
             "a rolled-back row stays cached for a key in doubt",
-            COMMIT_RULE,
+            UNCOMMITTED_LOAD_FILE,
             " || grant.wasStoredUnderLease()",
             ""),
         of(
             "every-transaction-evicts",
             "transactions keep evicting each other's values for a key in doubt",
-            COMMIT_RULE,
+            UNCOMMITTED_LOAD_FILE,
             " && grant.followsUnseenDelete()",
             ""));
   }

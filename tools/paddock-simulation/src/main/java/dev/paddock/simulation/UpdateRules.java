@@ -5,10 +5,10 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.TrafficCall.NEVER;
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.simulation.TrafficCall.Ending;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
 
 /**
  * Checks the read-write transactions on one key, until the first Redis fault and again after
@@ -32,13 +32,13 @@ final class UpdateRules {
   private final TrafficWorld world;
   private final TrafficHistory history;
   private final TrafficHistory.KeyHistory key;
-  private final DoubtTracker doubts;
+  private final DoubtTracker doubtTracker;
 
   UpdateRules(TrafficWorld world, String key) {
     this.world = world;
     this.history = world.history;
     this.key = history.of(key);
-    this.doubts = world.receipts(key).doubts;
+    this.doubtTracker = world.receipts(key).doubtTracker;
   }
 
   void check() {
@@ -47,7 +47,7 @@ final class UpdateRules {
         checkOwnLoad(call);
         checkNotShared(call);
       }
-      if (call.ending == Ending.VALUE && call.mayWrite()) {
+      if (call.loadStatus == LoadStatus.VALUE && call.mayWrite()) {
         checkReadsAfter(call);
       }
       checkCachedAfterTransaction(call);
@@ -55,7 +55,7 @@ final class UpdateRules {
   }
 
   private boolean isInDoubt(TrafficCall call, long time) {
-    return call.mayWrite() && doubts.isInDoubt(call.arrival.process(), time);
+    return call.mayWrite() && doubtTracker.isInDoubt(call.arrival.process(), time);
   }
 
   /** Returns whether the load's transaction evicted the key, or its grant reported a delete. */
@@ -70,7 +70,7 @@ final class UpdateRules {
         && (due || (isInDoubt(call, call.answeredAt) && call.answer instanceof String))) {
       world.reportViolation(Invariant.I38, call + " got " + call.answer + " from another load");
     } else if (due
-        && call.loadStart - call.missedAt > SLACK
+        && call.loadStart - call.missedAt > TOLERANCE_NANOS
         && history.isFaultFree(call.loadStart)) {
       world.reportViolation(Invariant.I38, call + " waited before its own load");
     }
@@ -103,7 +103,7 @@ final class UpdateRules {
   /** Returns whether the transaction's put must replace the other value, as without Paddock. */
   private boolean mustBeReplacedBy(TrafficCall other, TrafficCall own) {
     return other.transaction != own.transaction
-        && other.releasedAt < own.releasedAt - SLACK
+        && other.releasedAt < own.releasedAt - TOLERANCE_NANOS
         && (isKnownWriter(own) || hasOvertaken(own, other));
   }
 
@@ -113,8 +113,8 @@ final class UpdateRules {
    */
   private boolean hasOvertaken(TrafficCall own, TrafficCall other) {
     return isInDoubt(own, own.missedAt)
-        && other.loadStart < own.missedAt - SLACK
-        && !key.isRevoked(own.missedAt, own.releasedAt + SLACK);
+        && other.loadStart < own.missedAt - TOLERANCE_NANOS
+        && !key.isRevoked(own.missedAt, own.releasedAt + TOLERANCE_NANOS);
   }
 
   /**
@@ -127,8 +127,8 @@ final class UpdateRules {
             .filter(other -> !other.equals(own) && (other.ranLoad() || !other.awaitedResult()))
             .noneMatch(
                 other ->
-                    other.missedAt <= own.releasedAt + SLACK
-                        && other.waitEnd() >= own.missedAt - SLACK);
+                    other.missedAt <= own.releasedAt + TOLERANCE_NANOS
+                        && other.waitEnd() >= own.missedAt - TOLERANCE_NANOS);
   }
 
   private void checkCachedAfterTransaction(TrafficCall own) {
@@ -137,14 +137,14 @@ final class UpdateRules {
       return;
     }
     Transaction transaction = requireNonNull(own.transaction);
-    if (!history.isFaultFree(transaction.ended + SLACK)) {
+    if (!history.isFaultFree(transaction.endedAt + TOLERANCE_NANOS)) {
       return;
     }
     if (!transaction.behavior.commits()
         && cached.equals(own)
         && (own.hasEvicted() || isLastLoadOfKeyInDoubt(own))) {
       world.reportViolation(Invariant.I40, "the value of " + own + " outlasted its rollback");
-    } else if (own.ending == Ending.VALUE && mustBeReplacedBy(cached, own)) {
+    } else if (own.loadStatus == LoadStatus.VALUE && mustBeReplacedBy(cached, own)) {
       world.reportViolation(
           Invariant.I39, "the value of " + cached + " outlasted the put of " + own);
     }

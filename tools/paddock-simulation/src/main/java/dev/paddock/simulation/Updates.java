@@ -31,7 +31,7 @@ final class Updates {
 
   /** Generates a read-write transaction that only reads. */
   Behavior reader(SplittableRandom random) {
-    return behavior(Change.NONE, random.nextInt(world.shape.ordinary ? 20 : 5) > 0, random);
+    return behavior(Change.NONE, random.nextInt(world.shape.ordinaryTraffic ? 20 : 5) > 0, random);
   }
 
   private Behavior behavior(Change change, boolean commits, SplittableRandom random) {

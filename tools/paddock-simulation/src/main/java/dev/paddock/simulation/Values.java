@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Values {
   /** The padding of a large value, in bytes. */
-  static final int LARGE = 100;
+  static final int LARGE_PADDING_BYTES = 100;
 
   /** The prefix of values that a client without Paddock has written. */
-  static final String FOREIGN = "0f";
+  static final String FOREIGN_PREFIX = "0f";
 
   private static final long DRIFT_MILLIS = 50;
 
@@ -89,11 +89,12 @@ final class Values {
     };
   }
 
-  String foreign(long version) {
-    return FOREIGN + version + "#" + ++sequence;
+  String newForeignValue(long version) {
+    return FOREIGN_PREFIX + version + "#" + ++sequence;
   }
 
-  @Nullable String put(long version, CacheConfiguration<?, ?> config, CallOptions<?, ?> options) {
+  @Nullable String newPutValue(
+      long version, CacheConfiguration<?, ?> config, CallOptions<?, ?> options) {
     if (isAbsent(version)) {
       return null;
     }
@@ -107,7 +108,7 @@ final class Values {
    *
    * @param plain whether the result must be an ordinary value that can be stored
    */
-  @Nullable String loaded(
+  @Nullable String newLoadResult(
       long version,
       CacheConfiguration<?, ?> config,
       CallOptions<?, ?> options,
@@ -150,7 +151,8 @@ final class Values {
       context.skipCaching();
     }
     boolean large = !plain && choices.random.nextInt(5) == 0;
-    String value = "v" + version + "#" + ++sequence + (large ? "-".repeat(LARGE) : "");
+    String value =
+        "v" + version + "#" + ++sequence + (large ? "-".repeat(LARGE_PADDING_BYTES) : "");
     expect(
         value,
         !skipped && !options.isBypassed() && value.length() < config.maxValueBytes(),

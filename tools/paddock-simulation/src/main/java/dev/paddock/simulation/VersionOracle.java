@@ -13,7 +13,7 @@ import java.util.Map;
  */
 final class VersionOracle {
   private long version = 1;
-  private long floor;
+  private long minVersion;
   private long rollbacks;
   private long tick;
   // The logical end time of each put, or Long.MAX_VALUE while it may still take effect.
@@ -28,8 +28,8 @@ final class VersionOracle {
   }
 
   /** Returns the oldest version that a read starting now may return. */
-  long floor() {
-    return floor;
+  long minVersion() {
+    return minVersion;
   }
 
   /** Returns how often Redis has been rolled back to older data. */
@@ -58,14 +58,14 @@ final class VersionOracle {
 
   /** Records that a write has succeeded, and that every process must now see it. */
   void onWriteSucceeded(WriteStart begun) {
-    raiseFloor(begun, guaranteedFloor(begun));
+    raiseMinVersion(begun, endWriteAndGetMinVersion(begun));
   }
 
   /**
    * Ends a write, and returns the oldest version that can be cached after it. That is the write's
    * own version, unless a concurrent put of an older version may land later.
    */
-  long guaranteedFloor(WriteStart begun) {
+  long endWriteAndGetMinVersion(WriteStart begun) {
     if (puts.containsKey(begun)) {
       puts.put(begun, ++tick);
     }
@@ -80,16 +80,16 @@ final class VersionOracle {
   }
 
   /** Raises the oldest version that any process may read. */
-  void raiseFloor(WriteStart begun, long certain) {
+  void raiseMinVersion(WriteStart begun, long certain) {
     // If Redis was rolled back since the write began, it may have lost the write.
     if (begun.rollbacks() == rollbacks) {
-      floor = Math.max(floor, certain);
+      minVersion = Math.max(minVersion, certain);
     }
   }
 
   /** Allows reads of any version, because Redis may hold older values again. */
   void onRollback() {
     rollbacks++;
-    floor = 0;
+    minVersion = 0;
   }
 }

@@ -5,9 +5,9 @@
 package dev.paddock.simulation;
 
 import static dev.paddock.simulation.TrafficHistory.SECOND;
-import static dev.paddock.simulation.TrafficHistory.SLACK;
+import static dev.paddock.simulation.TrafficHistory.TOLERANCE_NANOS;
 
-import dev.paddock.simulation.TrafficCall.Ending;
+import dev.paddock.simulation.TrafficCall.LoadStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,26 +53,26 @@ final class WaitingRules {
     int failures = 0;
     int lost = 0;
     long from = call.missedAt;
-    while (call.waitEnd() > from + SLACK) {
-      List<TrafficCall> awaited = key.otherLoads(call, from, from + SLACK).toList();
+    while (call.waitEnd() > from + TOLERANCE_NANOS) {
+      List<TrafficCall> awaited = key.otherLoads(call, from, from + TOLERANCE_NANOS).toList();
       if (awaited.isEmpty()) {
         world.reportViolation(
             Invariant.I26, call + " waited at " + millis(from) + " although nobody loaded");
         return;
       }
-      if (lost >= 2 && call.waitEnd() > from + 2 * SLACK && !world.shape.hasTenants) {
-        if (key.otherLoads(call, from, from + 2 * SLACK).noneMatch(call::sharesProcess)) {
+      if (lost >= 2 && call.waitEnd() > from + 2 * TOLERANCE_NANOS && !world.shape.hasTenants) {
+        if (key.otherLoads(call, from, from + 2 * TOLERANCE_NANOS).noneMatch(call::sharesProcess)) {
           world.reportViolation(
               Invariant.I26, call + " waited for other processes after two lost loads");
         }
       }
-      long before = from + SLACK;
+      long before = from + TOLERANCE_NANOS;
       TrafficCall last = awaited.get(awaited.size() - 1);
       from = last.releasedAt;
-      if (call.waitEnd() <= from + SLACK) {
+      if (call.waitEnd() <= from + TOLERANCE_NANOS) {
         return;
       }
-      boolean signalled = maySignal(call, awaited, from);
+      boolean signalled = mayBeWokenByOtherTenant(call, awaited, from);
       if (signalled) {
         // A caller that another tenant wakes asks for the lease again, with no failures counted.
         failures = 0;
@@ -82,14 +82,14 @@ final class WaitingRules {
         // The caller may now be waiting for a later load in its own process.
         continue;
       }
-      if (signalled || awaited.stream().anyMatch(this::isLost)) {
+      if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
         lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
         if (!hasUnconfirmedHedge(last)) {
           world.reportViolation(
               Invariant.I26, call + " still waited after the results of " + awaited);
         }
-      } else if (!isHedgedAsItEnds(call, last) && !hasLostHedge(last) && ++failures == 2) {
+      } else if (!isHedgedAsItEnds(call, last) && !mayHaveUnusableHedge(last) && ++failures == 2) {
         world.reportViolation(
             Invariant.I26, call + " still waited after a second failure: " + awaited);
       }
@@ -97,13 +97,14 @@ final class WaitingRules {
   }
 
   /** Returns whether another tenant may have woken the call, after loading or finding its value. */
-  private boolean maySignal(TrafficCall call, List<TrafficCall> awaited, long end) {
+  private boolean mayBeWokenByOtherTenant(TrafficCall call, List<TrafficCall> awaited, long end) {
     return world.shape.hasTenants
-        && (awaited.stream().anyMatch(this::isLost)
+        && (awaited.stream().anyMatch(this::mayLackUsableOutcome)
             || key.calls().stream()
                 .filter(
                     other -> !other.sharesTenant(call) && !other.ranLoad() && other.awaitedResult())
-                .anyMatch(other -> other.waitsAt(end) && other.answeredAt <= end + SLACK));
+                .anyMatch(
+                    other -> other.waitsAt(end) && other.answeredAt <= end + TOLERANCE_NANOS));
   }
 
   /**
@@ -111,8 +112,11 @@ final class WaitingRules {
    * waiters missed its outcome.
    */
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
-    return key.otherLoads(call, load.releasedAt - SLACK, load.releasedAt + SLACK)
-        .filter(hedge -> hedge.sharesProcess(call) && hedge.loadStart >= load.releasedAt - SLACK)
+    return key.otherLoads(
+            call, load.releasedAt - TOLERANCE_NANOS, load.releasedAt + TOLERANCE_NANOS)
+        .filter(
+            hedge ->
+                hedge.sharesProcess(call) && hedge.loadStart >= load.releasedAt - TOLERANCE_NANOS)
         .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
@@ -120,9 +124,9 @@ final class WaitingRules {
    * Returns whether waiters may have missed this load's end, because they had switched to a second
    * load that gave them no usable outcome.
    */
-  private boolean hasLostHedge(TrafficCall load) {
-    return key.otherLoads(load, load.releasedAt - SLACK, load.releasedAt)
-        .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
+  private boolean mayHaveUnusableHedge(TrafficCall load) {
+    return key.otherLoads(load, load.releasedAt - TOLERANCE_NANOS, load.releasedAt)
+        .anyMatch(hedge -> mayHedge(hedge, load) && mayLackUsableOutcome(hedge));
   }
 
   /** Returns whether a second load ended first, with a value that its waiters must load again. */
@@ -135,30 +139,33 @@ final class WaitingRules {
 
   /** Returns whether the load may become overdue, so that a waiter starts a second one. */
   private boolean mayBeHedged(TrafficCall load) {
-    return world.shape.transactions || load.loadNanos() >= SECOND - SLACK;
+    return world.shape.transactions || load.loadNanos() >= SECOND - TOLERANCE_NANOS;
   }
 
   /**
    * Returns whether waiters may be unable to use a load's outcome, because the load was cancelled
    * or invalidated, must be confirmed by a second load, or belongs to another tenant.
    */
-  private boolean isLost(TrafficCall load) {
-    return load.ending == Ending.CANCELLED
+  private boolean mayLackUsableOutcome(TrafficCall load) {
+    return load.loadStatus == LoadStatus.CANCELLED
         || load.unconfirmed
-        || key.isInvalidated(load, load.releasedAt + SLACK)
+        || key.mayBeInvalidated(load, load.releasedAt + TOLERANCE_NANOS)
         // Another tenant cannot use this value, so it has to ask for the lease again.
-        || (world.shape.hasTenants && load.ending == Ending.VALUE);
+        || (world.shape.hasTenants && load.loadStatus == LoadStatus.VALUE);
   }
 
   /** Checks that a waiter starts a second load once the first is overdue (I29). */
   private void checkHedged(TrafficCall call) {
-    List<TrafficCall> running = key.otherLoads(call, call.missedAt, call.missedAt + SLACK).toList();
+    List<TrafficCall> running =
+        key.otherLoads(call, call.missedAt, call.missedAt + TOLERANCE_NANOS).toList();
     if (running.size() == 1) {
       TrafficCall load = running.get(0);
       long due = Math.max(call.missedAt, load.loadStart + maxHedgeDelay(world, load.loadStart));
-      if (call.waitEnd() > due + SLACK
-          && load.loadEnd > due + SLACK
-          && key.otherLoads(load, load.loadStart - SLACK, due + SLACK).findAny().isEmpty()) {
+      if (call.waitEnd() > due + TOLERANCE_NANOS
+          && load.loadEnd > due + TOLERANCE_NANOS
+          && key.otherLoads(load, load.loadStart - TOLERANCE_NANOS, due + TOLERANCE_NANOS)
+              .findAny()
+              .isEmpty()) {
         world.reportViolation(
             Invariant.I29, "the overdue load of " + load + " was not hedged for " + call);
       }
@@ -171,7 +178,8 @@ final class WaitingRules {
     for (TrafficCall load : world.history.calls) {
       longest = load.loadEnd <= time ? Math.max(longest, load.loadNanos()) : longest;
     }
-    return Math.max(world.isWarm ? SECOND : 5 * SECOND, 3 * (longest + SLACK)) + SECOND / 10;
+    return Math.max(world.isWarm ? SECOND : 5 * SECOND, 3 * (longest + TOLERANCE_NANOS))
+        + SECOND / 10;
   }
 
   /**
@@ -179,7 +187,7 @@ final class WaitingRules {
    * {@code hedge} has a database connection.
    */
   static boolean mayHedge(TrafficCall hedge, TrafficCall load) {
-    return hedge.loadStart - load.loadStart >= SECOND - SLACK
+    return hedge.loadStart - load.loadStart >= SECOND - TOLERANCE_NANOS
         || (hedge.transaction != null && load.transaction == null);
   }
 
@@ -191,10 +199,12 @@ final class WaitingRules {
   /** Returns whether a load may have been justified when it was queued, long before it started. */
   private boolean mayBeQueuedDuplicate(TrafficCall call) {
     return world.shortages.mayHaveDelayed(call)
-        && (key.isWritten(call.earliestLeaseAt - SLACK, call.loadStart)
+        && (key.isWritten(call.earliestLeaseAt - TOLERANCE_NANOS, call.loadStart)
             || key.calls().stream().anyMatch(other -> gaveUpBefore(other, call.loadStart))
             || key.otherLoads(call, 0, call.loadStart)
-                .anyMatch(load -> load.yieldedNoValue() || isLost(load) || mayBeHedged(load)));
+                .anyMatch(
+                    load ->
+                        load.yieldedNoValue() || mayLackUsableOutcome(load) || mayBeHedged(load)));
   }
 
   /** Returns whether a caller gave up by then. A queued load is dropped when all its callers do. */
@@ -207,24 +217,24 @@ final class WaitingRules {
     long now = call.loadStart;
     List<TrafficCall> enough =
         key.otherLoads(call, call.missedAt, now)
-            .filter(load -> load.sharesTenant(call) && !key.isInvalidated(load, now))
+            .filter(load -> load.sharesTenant(call) && !key.mayBeInvalidated(load, now))
             .filter(
                 load ->
                     load.releasedAt > now
                         ? holdsLease(load, now)
-                        : load.ending == Ending.VALUE && !load.unconfirmed)
+                        : load.loadStatus == LoadStatus.VALUE && !load.unconfirmed)
             // Ignore an extra load without the lease, which may start just before the holder's.
             .filter(
                 load ->
-                    load.loadStart < now - SLACK
+                    load.loadStart < now - TOLERANCE_NANOS
                         || load.sharesProcess(call)
-                        || !followsLostLoads(load, List.of()))
+                        || !followsTwoUnusableLoads(load, List.of()))
             .toList();
     if (!enough.isEmpty()
-        && key.otherLoads(call, now - SLACK, now)
+        && key.otherLoads(call, now - TOLERANCE_NANOS, now)
             .noneMatch(load -> mayHedge(call, load) || mayStopWaitingForCommit(call, load))
         && !mayBypass(call)
-        && !followsLostLoads(call, enough)) {
+        && !followsTwoUnusableLoads(call, enough)) {
       world.reportViolation(Invariant.I10, call + " loaded although " + enough.get(0) + " did");
     }
   }
@@ -232,7 +242,9 @@ final class WaitingRules {
   /** Returns whether a load certainly holds the lease. If loads overlap, either may have had it. */
   private boolean holdsLease(TrafficCall load, long now) {
     // A bypassing load may start before the previous load's release has reached Redis.
-    long from = load.loadStart - (mayBypass(load) || followsLostLoads(load, List.of()) ? SLACK : 0);
+    long from =
+        load.loadStart
+            - (mayBypass(load) || followsTwoUnusableLoads(load, List.of()) ? TOLERANCE_NANOS : 0);
     return key.otherLoads(load, from, now).allMatch(other -> other.releasedAt > now)
         && !mayBeQueuedDuplicate(load);
   }
@@ -244,21 +256,21 @@ final class WaitingRules {
   private boolean mayBypass(TrafficCall call) {
     long since = 0;
     for (TrafficCall load : key.loads()) {
-      if (load.ending == Ending.VALUE
+      if (load.loadStatus == LoadStatus.VALUE
           && load.sharesProcess(call)
-          && load.releasedAt + SLACK < call.missedAt) {
+          && load.releasedAt + TOLERANCE_NANOS < call.missedAt) {
         since = load.releasedAt;
       }
     }
     List<TrafficCall> withoutValue =
-        key.otherLoads(call, since - SLACK, call.loadStart)
+        key.otherLoads(call, since - TOLERANCE_NANOS, call.loadStart)
             .filter(load -> load.yieldedNoValue() && load.releasedAt <= call.loadStart)
             .toList();
     return withoutValue.stream()
         .filter(load -> call.loadStart <= bypassEnd(load))
         .anyMatch(
             load ->
-                load.ending == Ending.UNSTORED
+                load.loadStatus == LoadStatus.UNSTORED
                     || withoutValue.stream().anyMatch(other -> areConsecutive(load, other))
                     || isSecondFailureForWaiter(load, call.loadStart));
   }
@@ -277,11 +289,11 @@ final class WaitingRules {
                   .filter(
                       other ->
                           key.isWritten(
-                              other.loadStart - SLACK,
-                              Math.min(other.releasedAt + SLACK, load.loadStart)))
+                              other.loadStart - TOLERANCE_NANOS,
+                              Math.min(other.releasedAt + TOLERANCE_NANOS, load.loadStart)))
                   .mapToLong(other -> other.loadStart)
                   .reduce(load.loadStart, Math::min);
-          return load.releasedAt + 2 * (load.releasedAt - start) + 3 * SLACK;
+          return load.releasedAt + 2 * (load.releasedAt - start) + 3 * TOLERANCE_NANOS;
         });
   }
 
@@ -305,20 +317,24 @@ final class WaitingRules {
   /**
    * Returns whether a waiter in this process may have had no usable value from two loads already.
    */
-  private boolean followsLostLoads(TrafficCall call, List<TrafficCall> beside) {
+  private boolean followsTwoUnusableLoads(TrafficCall call, List<TrafficCall> beside) {
     long now = call.loadStart;
     boolean shares =
         world.shape.hasTenants
             || beside.stream()
-                .noneMatch(load -> load.sharesProcess(call) && load.loadStart > now - SLACK);
+                .noneMatch(
+                    load -> load.sharesProcess(call) && load.loadStart > now - TOLERANCE_NANOS);
     return shares
         && key.calls().stream()
             .filter(waiter -> waiter.sharesProcess(call) && waiter.missedAt <= now)
-            .filter(waiter -> waiter.waitEnd() >= now - SLACK)
+            .filter(waiter -> waiter.waitEnd() >= now - TOLERANCE_NANOS)
             .anyMatch(
                 waiter ->
                     key.otherLoads(waiter, waiter.start, now)
-                            .filter(load -> load.ending != Ending.VALUE || isLost(load))
+                            .filter(
+                                load ->
+                                    load.loadStatus != LoadStatus.VALUE
+                                        || mayLackUsableOutcome(load))
                             .count()
                         >= 2);
   }
@@ -362,11 +378,11 @@ final class WaitingRules {
         world
             .history
             .of(call.arrival.key())
-            .otherLoads(call, call.missedAt, call.waitEnd() - SLACK)
+            .otherLoads(call, call.missedAt, call.waitEnd() - TOLERANCE_NANOS)
             .mapToLong(load -> load.loadEnd)
             .reduce(call.missedAt, Math::max);
 
-    return Math.max(0, call.waitEnd() - loaded - SLACK);
+    return Math.max(0, call.waitEnd() - loaded - TOLERANCE_NANOS);
   }
 
   private static String millis(long nanos) {

@@ -209,7 +209,7 @@ abstract class World {
     for (int i = 0; i < servers.size(); i++) {
       servers.get(i).setReadOnly(false);
       servers.get(i).setOutOfMemory(false);
-      network.down(i, -1_000);
+      network.adjustOutageCount(i, -1_000);
       for (int process = 0; process < processCount; process++) {
         network.partition(process, i, true, true, -1_000);
       }
@@ -266,12 +266,12 @@ abstract class World {
         trace.add("server" + who, () -> "its clock jumps by " + millis + " ms");
       }
       case SERVER_DOWN -> {
-        network.down(who, 1);
+        network.adjustOutageCount(who, 1);
         servers.get(who).dropConnections();
         scheduler.after(
             nanos,
             () -> {
-              network.down(who, -1);
+              network.adjustOutageCount(who, -1);
               trace.add("server" + who, () -> "is up again");
             });
       }

@@ -60,7 +60,7 @@ final class AdvisedLimitTest {
   private static Result run(String name, Incident incident, @Nullable TrafficLimit limit) {
     TrafficWorld world = TrafficWorld.of(SEED, incident, limit);
     assertThat(Simulator.run(world).violation()).isNull();
-    List<TrafficCall> calls = world.planned();
+    List<TrafficCall> calls = world.plannedCalls();
     Result result =
         new Result(
             Math.round(

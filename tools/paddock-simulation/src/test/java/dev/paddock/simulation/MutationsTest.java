@@ -40,7 +40,7 @@ final class MutationsTest {
   void mutation_ofTheProtocol_isCaught(Mutation mutation) throws Exception {
     List<String> caught =
         new MutationTable(HOME, new PrintWriter(System.out, true, UTF_8), false)
-            .caught(mutation, Runtime.getRuntime().availableProcessors());
+            .runUntilCaught(mutation, Runtime.getRuntime().availableProcessors());
     assertThat(caught)
         .as(
             "%s: %s, within %s worlds",

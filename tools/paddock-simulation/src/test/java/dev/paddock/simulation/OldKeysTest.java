@@ -27,7 +27,9 @@ final class OldKeysTest {
   @BeforeAll
   static void simulate() {
     for (long seed = 1; seed <= SEEDS; seed++) {
-      if (TrafficWorld.of(WorldType.DELETES, seed, plan -> plan, false, false).shape.ordinary) {
+      if (TrafficWorld.of(WorldType.DELETES, seed, plan -> plan, false, false)
+          .shape
+          .ordinaryTraffic) {
         TrafficWorld run = (TrafficWorld) Simulator.run(WorldType.DELETES, seed, null, false);
         assertThat(run.violation()).as("seed %s", seed).isNull();
         report.add(run, run.control());

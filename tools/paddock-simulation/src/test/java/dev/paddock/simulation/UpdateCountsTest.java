@@ -25,7 +25,9 @@ final class UpdateCountsTest {
   @BeforeAll
   static void simulate() {
     for (long seed = 1; seed <= SEEDS; seed++) {
-      if (TrafficWorld.of(WorldType.UPDATES, seed, plan -> plan, false, false).shape.ordinary) {
+      if (TrafficWorld.of(WorldType.UPDATES, seed, plan -> plan, false, false)
+          .shape
+          .ordinaryTraffic) {
         TrafficWorld run = (TrafficWorld) Simulator.run(WorldType.UPDATES, seed, null, false);
         assertThat(run.violation()).as("seed %s", seed).isNull();
         report.add(run, run.control());

@@ -17,9 +17,9 @@ final class VersionOracleTest {
     oracle.change();
     VersionOracle.WriteStart begun = oracle.begin();
     oracle.change();
-    assertThat(oracle.floor()).isZero();
+    assertThat(oracle.minVersion()).isZero();
     oracle.onWriteSucceeded(begun);
-    assertThat(oracle.floor()).isEqualTo(2);
+    assertThat(oracle.minVersion()).isEqualTo(2);
   }
 
   @Test
@@ -27,10 +27,10 @@ final class VersionOracleTest {
     VersionOracle.WriteStart put = oracle.beginPut();
     oracle.change();
     oracle.onWriteSucceeded(oracle.begin());
-    assertThat(oracle.floor()).isEqualTo(1);
+    assertThat(oracle.minVersion()).isEqualTo(1);
     oracle.onWriteSucceeded(put);
     oracle.onWriteSucceeded(oracle.begin());
-    assertThat(oracle.floor()).isEqualTo(2);
+    assertThat(oracle.minVersion()).isEqualTo(2);
   }
 
   @Test
@@ -41,7 +41,7 @@ final class VersionOracleTest {
     VersionOracle.WriteStart newer = oracle.beginPut();
     oracle.onWriteSucceeded(older);
     oracle.onWriteSucceeded(newer);
-    assertThat(oracle.floor()).isEqualTo(2);
+    assertThat(oracle.minVersion()).isEqualTo(2);
   }
 
   @Test
@@ -50,8 +50,8 @@ final class VersionOracleTest {
     VersionOracle.WriteStart before = oracle.begin();
     oracle.onRollback();
     oracle.onWriteSucceeded(before);
-    assertThat(oracle.floor()).isZero();
+    assertThat(oracle.minVersion()).isZero();
     oracle.onWriteSucceeded(oracle.begin());
-    assertThat(oracle.floor()).isEqualTo(2);
+    assertThat(oracle.minVersion()).isEqualTo(2);
   }
 }

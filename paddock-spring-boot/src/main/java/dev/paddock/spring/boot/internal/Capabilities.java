@@ -21,7 +21,7 @@ import org.springframework.util.ReflectionUtils;
 public final class Capabilities {
   public static final String TRANSACTION_LISTENER_CLASS =
       "org.springframework.transaction.TransactionExecutionListener";
-  public static final String LETTUCE_OPTION =
+  public static final String RECENT_LETTUCE_CLASS =
       "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
@@ -37,10 +37,10 @@ public final class Capabilities {
           .anyMatch(method -> method.getName().equals("get") && method.getParameterCount() == 5);
 
   /** Whether transaction managers accept the listener that the outbox needs (Spring Boot 3.2+). */
-  public static final boolean TRANSACTION_LISTENERS = isPresent(TRANSACTION_LISTENER_CLASS);
+  public static final boolean HAS_TRANSACTION_LISTENERS = isPresent(TRANSACTION_LISTENER_CLASS);
 
   /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
-  public static final boolean OWN_LETTUCE_CONNECTIONS = isPresent(LETTUCE_OPTION);
+  public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS = isPresent(RECENT_LETTUCE_CLASS);
 
   /** Why Spring's cache interceptor cannot be replaced, or null if it can. */
   public static final @Nullable String INTERCEPTOR_UNSUPPORTED_REASON =
@@ -56,7 +56,7 @@ public final class Capabilities {
 
   /** Why cache writers cannot be adopted on this Spring version, or null if they can. */
   public static final @Nullable String WRITER_UNSUPPORTED_REASON =
-      unknownCommand(RedisCacheWriter.class).orElse(null);
+      describeUnknownWriterMethod(RedisCacheWriter.class).orElse(null);
 
   private Capabilities() {}
 
@@ -74,7 +74,7 @@ public final class Capabilities {
   }
 
   /** Describes the first cache operation of a writer that Paddock cannot intercept, if any. */
-  static Optional<String> unknownCommand(Class<?> writer) {
+  static Optional<String> describeUnknownWriterMethod(Class<?> writer) {
     Set<String> known =
         Set.of(
             "get",

@@ -43,8 +43,8 @@ public final class SpringInternals {
       "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean";
 
   private static final Log log = Logs.of(SpringInternals.class);
-  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
-  private static final int SCAN_BATCH = 1_000;
+  private static final Set<String> WARNED_MEMBERS = ConcurrentHashMap.newKeySet();
+  private static final int DEFAULT_SCAN_BATCH_SIZE = 1_000;
 
   /** Whether this is Spring Data Redis 4+, which added {@code evict} and background writes. */
   private static final boolean HAS_BACKGROUND_WRITES =
@@ -68,11 +68,11 @@ public final class SpringInternals {
         }
       };
 
-  public static final class Reference {
+  public static final class FieldReference {
     private final Object owner;
     private final Field field;
 
-    private Reference(Object owner, Field field) {
+    private FieldReference(Object owner, Field field) {
       this.owner = owner;
       this.field = field;
     }
@@ -99,9 +99,9 @@ public final class SpringInternals {
 
   private SpringInternals() {}
 
-  public static List<Reference> references(Object owner) {
+  public static List<FieldReference> fieldReferences(Object owner) {
     return ACCESSIBLE_FIELDS.get(owner.getClass()).stream()
-        .map(field -> new Reference(owner, field))
+        .map(field -> new FieldReference(owner, field))
         .toList();
   }
 
@@ -123,13 +123,13 @@ public final class SpringInternals {
     return target == null ? object : unproxied(target);
   }
 
-  public static boolean isDefault(RedisCacheWriter writer) {
+  public static boolean isDefaultWriter(RedisCacheWriter writer) {
     return writer.getClass().getName().equals(DEFAULT_WRITER);
   }
 
   public static boolean writesInBackground(RedisCacheWriter writer) {
     return HAS_BACKGROUND_WRITES
-        && isDefault(writer)
+        && isDefaultWriter(writer)
         && Boolean.TRUE.equals(
             read(
                 writer,
@@ -150,7 +150,7 @@ public final class SpringInternals {
 
   public static CacheStatisticsCollector statistics(RedisCacheWriter writer) {
     CacheStatisticsCollector own =
-        isDefault(writer)
+        isDefaultWriter(writer)
             ? read(
                 writer,
                 "statistics",
@@ -174,7 +174,7 @@ public final class SpringInternals {
                 Integer.class,
                 "a clear scans with Paddock's batch size")
             : null;
-    return size == null ? SCAN_BATCH : size;
+    return size == null ? DEFAULT_SCAN_BATCH_SIZE : size;
   }
 
   /** Returns whether a writer is the default one, with Spring's own SCAN strategy. */
@@ -183,7 +183,7 @@ public final class SpringInternals {
   }
 
   private static @Nullable BatchStrategy batchStrategy(RedisCacheWriter writer) {
-    return isDefault(writer)
+    return isDefaultWriter(writer)
         ? read(
             writer,
             "batchStrategy",
@@ -203,7 +203,7 @@ public final class SpringInternals {
   /** Returns the configuration of the caches that a manager creates on demand. */
   public static @Nullable RedisCacheConfiguration defaultConfiguration(RedisCacheManager manager) {
     // The field's name differs between versions, and no other has its type.
-    return references(manager).stream()
+    return fieldReferences(manager).stream()
         .filter(field -> field.type() == RedisCacheConfiguration.class)
         .findAny()
         .map(field -> (RedisCacheConfiguration) field.get())
@@ -258,7 +258,7 @@ public final class SpringInternals {
       }
     }
     String member = owner.getClass().getName() + "." + name;
-    if (WARNED.add(member)) {
+    if (WARNED_MEMBERS.add(member)) {
       log.warn("Paddock cannot read " + member + " in this version of Spring, so " + loss + ".");
     }
     return null;

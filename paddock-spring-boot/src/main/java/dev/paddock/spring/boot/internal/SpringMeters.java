@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /** Registers Paddock's and the outbox's gauges, if {@code paddock-micrometer} is in use. */
 public final class SpringMeters {
-  private static final String METRICS = "dev.paddock.micrometer.PaddockMetrics";
+  private static final String METRICS_CLASS_NAME = "dev.paddock.micrometer.PaddockMetrics";
 
   private SpringMeters() {}
 
@@ -33,6 +33,8 @@ public final class SpringMeters {
 
   /** Finds the metrics listeners by class name, because their module is optional. */
   private static List<PaddockListener> metrics(List<PaddockListener> listeners) {
-    return listeners.stream().filter(each -> each.getClass().getName().equals(METRICS)).toList();
+    return listeners.stream()
+        .filter(each -> each.getClass().getName().equals(METRICS_CLASS_NAME))
+        .toList();
   }
 }

@@ -23,7 +23,7 @@ public final class Workers {
   private Workers() {}
 
   /** Returns a bounded pool of daemon threads that end when idle and inherit no thread-locals. */
-  public static ThreadPoolExecutor pool(String prefix, int threads, int queued) {
+  public static ThreadPoolExecutor newDaemonPool(String prefix, int threads, int queued) {
     AtomicLong count = new AtomicLong();
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
@@ -42,14 +42,14 @@ public final class Workers {
   }
 
   /** Returns whether this is a Netty thread, or a thread that Reactor marks as non-blocking. */
-  static boolean onEventLoop() {
+  static boolean isNonBlockingThread() {
     return (HAS_REACTOR && Schedulers.isInNonBlockingThread())
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
   /** Waits for a task up to the limit, ignoring its outcome, unless this thread must not block. */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
-    if (!task.isDone() && !onEventLoop()) {
+    if (!task.isDone() && !isNonBlockingThread()) {
       task.handle((value, failure) -> true)
           .completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
           .join();

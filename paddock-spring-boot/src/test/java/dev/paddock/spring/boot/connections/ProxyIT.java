@@ -60,7 +60,7 @@ final class ProxyIT {
     recorder = closing(new ManagedEndpoint(closing(new Twemproxy(redis.port(), folder)).port()));
     // The recorder has a thread for each connection.
     Set<Thread> subscribers = ConcurrentHashMap.newKeySet();
-    recorder.commands =
+    recorder.commandRewriter =
         words -> {
           if (words.get(0).matches("HELLO|CLIENT")) {
             // Applications turn these greetings off, in a different way for each client version.

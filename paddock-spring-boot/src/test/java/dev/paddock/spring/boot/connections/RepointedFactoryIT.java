@@ -59,8 +59,8 @@ final class RepointedFactoryIT {
   private static void repoint(Instance app, int port, int database) {
     var factory = app.context.getBean(RedisConnectionFactory.class);
     ((Lifecycle) factory).stop();
-    FactoryStores.standalone(factory).setPort(port);
-    FactoryStores.standalone(factory).setDatabase(database);
+    FactoryStores.standaloneConfiguration(factory).setPort(port);
+    FactoryStores.standaloneConfiguration(factory).setDatabase(database);
     if (factory instanceof JedisConnectionFactory jedis) {
       // A restart alone keeps its database.
       jedis.afterPropertiesSet();

@@ -18,7 +18,7 @@ final class CapabilitiesTest {
   @Test
   void writer_withAnUnknownCommand_isNamed() {
     assertThat(Capabilities.WRITER_UNSUPPORTED_REASON).isNull();
-    assertThat(Capabilities.unknownCommand(FutureWriter.class))
+    assertThat(Capabilities.describeUnknownWriterMethod(FutureWriter.class))
         .get()
         .asString()
         .endsWith("RedisCacheWriter.replace");

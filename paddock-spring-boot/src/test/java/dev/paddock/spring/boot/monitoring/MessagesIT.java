@@ -281,7 +281,7 @@ final class MessagesIT {
   private static String afterAFailedRead(ConfigurableApplicationContext context) {
     var store = Protection.adoptedStores(context.getBeanFactory()).findAny().orElseThrow();
     var cache = requireNonNull(store.cache("books"));
-    cache.coordinator().circuit(new byte[0], 0).failed(new IllegalStateException());
+    cache.coordinator().circuit(new byte[0], 0).recordFailure(new IllegalStateException());
     return store.paddock().problems().stream()
         .filter(problem -> problem.kind() == CacheProblem.Kind.STORE_UNAVAILABLE)
         .findAny()

@@ -130,9 +130,11 @@ final class DeadShardIT {
         id ->
             !isDead("books::" + id)
                 && !isDead("books:" + id)
-                && isDead(KeyRange.SIGNAL + "books::" + id)
+                && isDead(KeyRange.SIGNAL_PREFIX + "books::" + id)
                 && isDead(
-                    KeyRange.SIGNAL + "cache:books::" + RawValues.digest(id.getBytes(UTF_8))));
+                    KeyRange.SIGNAL_PREFIX
+                        + "cache:books::"
+                        + RawValues.digest(id.getBytes(UTF_8))));
   }
 
   private Instance start(Front front, String client, boolean paddock, String... overrides) {

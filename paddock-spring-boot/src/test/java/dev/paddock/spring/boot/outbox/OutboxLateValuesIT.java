@@ -353,7 +353,7 @@ final class OutboxLateValuesIT {
     try (ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
       Instance slow = start(proxy.port(), "adopted", "paddock.outbox.poll-interval=1m");
       Instance other = start("adopted");
-      proxy.commands =
+      proxy.commandRewriter =
           words -> {
             if (words.get(0).equals("SET")) {
               other.context.getBean(Prices.class).change("k");
@@ -387,7 +387,7 @@ final class OutboxLateValuesIT {
           .executeWithoutResult(
               status -> {
                 prices.change("other");
-                proxy.commands =
+                proxy.commandRewriter =
                     words -> {
                       if (words.contains(ChangeLog.KEY)) {
                         rolledBack.join();

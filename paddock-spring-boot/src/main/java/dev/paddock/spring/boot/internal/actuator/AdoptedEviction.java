@@ -32,15 +32,15 @@ import org.springframework.data.redis.cache.RedisCache;
 record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
   WebEndpointResponse<Map<String, Object>> evict(String key) {
     if (beans.getBean(ProtectionSwitch.class).renames().isRenamed(name)) {
-      return refuse("its manager renames this cache, and the endpoint cannot choose a tenant");
+      return badRequest("its manager renames this cache, and the endpoint cannot choose a tenant");
     }
     if (!hasAdoptedWriter()) {
-      return refuse("the key type of a coordinated cache or a cache-aside is unknown");
+      return badRequest("the key type of a coordinated cache or a cache-aside is unknown");
     }
     try {
       List<Cache> caches = caches();
       if (caches.isEmpty()) {
-        return refuse("no CacheManager bean returns this cache");
+        return badRequest("no CacheManager bean returns this cache");
       }
       boolean found = caches.stream().anyMatch(cache -> hasValue(cache, key));
       // Unlike evict, this waits for Redis. Its result is always false in older Spring versions.
@@ -55,7 +55,7 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
     } catch (DataAccessException | StoreException e) {
       return error(STATUS_SERVICE_UNAVAILABLE, "Redis did not confirm the eviction; try again");
     } catch (RuntimeException e) {
-      return refuse("the cache threw " + e.getClass().getName() + ", and may need a tenant");
+      return badRequest("the cache threw " + e.getClass().getName() + ", and may need a tenant");
     }
   }
 
@@ -96,7 +96,7 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
     }
   }
 
-  private static WebEndpointResponse<Map<String, Object>> refuse(String reason) {
+  private static WebEndpointResponse<Map<String, Object>> badRequest(String reason) {
     return error(STATUS_BAD_REQUEST, reason + ". Evict the key in the application");
   }
 

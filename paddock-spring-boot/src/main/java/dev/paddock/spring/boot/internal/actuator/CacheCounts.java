@@ -31,7 +31,7 @@ final class CacheCounts implements PaddockListener {
     return counters(cache).overloaded;
   }
 
-  ReportStats of(String cache) {
+  ReportStats statsOf(String cache) {
     return counters(cache).stats();
   }
 
@@ -45,7 +45,7 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder misses = new LongAdder();
     private final LongAdder loads = new LongAdder();
     private final LongAdder loadNanos = new LongAdder();
-    private final LongAdder avoided = new LongAdder();
+    private final LongAdder avoidedLoads = new LongAdder();
     private final LongAdder waits = new LongAdder();
 
     /** The waits that were not wasted: they ended with a value, or were cancelled. */
@@ -53,9 +53,9 @@ final class CacheCounts implements PaddockListener {
 
     private final LongAdder waitNanos = new LongAdder();
     private final LongAdder refreshes = new LongAdder();
-    private final LongAdder confirming = new LongAdder();
-    private final AtomicInteger running = new AtomicInteger();
-    private final AtomicInteger peak = new AtomicInteger();
+    private final LongAdder confirmingLoads = new LongAdder();
+    private final AtomicInteger runningLoads = new AtomicInteger();
+    private final AtomicInteger peakLoads = new AtomicInteger();
     private volatile boolean overloaded;
 
     void count(CacheEvent event) {
@@ -67,15 +67,15 @@ final class CacheCounts implements PaddockListener {
       } else if (event instanceof CacheEvent.Miss) {
         misses.increment();
       } else if (event instanceof CacheEvent.LoadStarted) {
-        peak.accumulateAndGet(running.incrementAndGet(), Math::max);
+        peakLoads.accumulateAndGet(runningLoads.incrementAndGet(), Math::max);
       } else if (event instanceof CacheEvent.LoadEnded ended) {
-        running.decrementAndGet();
+        runningLoads.decrementAndGet();
         if (ended.end() != CacheEvent.LoadEnd.AVOIDED) {
           loads.increment();
           loadNanos.add(ended.duration().toNanos());
         }
       } else if (event instanceof CacheEvent.LoadAvoided shared) {
-        avoided.increment();
+        avoidedLoads.increment();
         servedOrCancelledWaits.add(shared.waited() ? 1 : 0);
       } else if (event instanceof CacheEvent.WaitEnded wait) {
         waits.increment();
@@ -87,7 +87,7 @@ final class CacheCounts implements PaddockListener {
         refreshes.increment();
       } else if (event instanceof CacheEvent.ExtraLoad extra
           && extra.cause() == CacheEvent.ExtraLoad.Cause.CONFIRMING) {
-        confirming.increment();
+        confirmingLoads.increment();
       }
     }
 
@@ -95,20 +95,20 @@ final class CacheCounts implements PaddockListener {
       long found = hits.sum();
       long waited = waits.sum();
       // A failed read is not reported as a miss, but its caller loads or shares a load.
-      long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoided.sum());
+      long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoidedLoads.sum());
       return new ReportStats(
           found + missed,
           found,
           loads.sum(),
           loadNanos.sum(),
-          avoided.sum(),
+          avoidedLoads.sum(),
           0,
           waited,
           Math.max(0, waited - servedOrCancelledWaits.sum()),
           waitNanos.sum(),
           refreshes.sum(),
-          confirming.sum(),
-          peak.get());
+          confirmingLoads.sum(),
+          peakLoads.get());
     }
   }
 }

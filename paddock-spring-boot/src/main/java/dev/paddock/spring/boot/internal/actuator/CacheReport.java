@@ -49,7 +49,7 @@ record CacheReport(
       notes.put("note", unprotectedNote());
     }
     parts.stream()
-        .map(part -> Coordinator.of(part.engine).unseenDeleteNote())
+        .map(part -> Coordinator.of(part.engine).unseenDeleteMessage())
         .filter(Objects::nonNull)
         .findFirst()
         .ifPresent(note -> notes.put("unseenDeleteNote", note));

@@ -65,7 +65,7 @@ import org.springframework.lang.Nullable;
     "deprecation") // Spring Boot 3.5 recognizes optional parameters only by Spring's deprecated
 // @Nullable.
 public final class PaddockEndpoint {
-  private static final int HOT_KEYS = 10;
+  private static final int MAX_HOT_KEYS = 10;
   private static final int FORBIDDEN = 403;
   private static final String MASK = "******";
 
@@ -156,7 +156,7 @@ public final class PaddockEndpoint {
     if (known == null) {
       known = Reports.of(beans, CacheOptions.engineName(cache));
     }
-    Object declared = declaredMode(cache);
+    Object declared = cacheKind(cache);
     if (known == null ? "native".equals(declared) : !known.adopted()) {
       throw new InvalidEndpointRequestException(
           "the cache is one of Paddock's own", "Paddock's own caches are always protected");
@@ -171,7 +171,7 @@ public final class PaddockEndpoint {
   }
 
   /** Returns the kind of a used or annotated cache, such as "adopted", or null if it is unknown. */
-  private @Nullable Object declaredMode(String cache) {
+  private @Nullable Object cacheKind(String cache) {
     return beans.getBean(Protection.class).summary().describe().get("caches")
             instanceof Map<?, ?> modes
         ? modes.get(cache)
@@ -262,7 +262,7 @@ public final class PaddockEndpoint {
     Map<String, Cache<?, ?>> engines = new HashMap<>();
     known.parts().forEach(part -> engines.put(part.engine().name(), part.engine()));
     PaddockState state =
-        PaddockHealth.combined(
+        PaddockHealth.mergeStates(
             known.parts().stream()
                 .map(part -> part.paddock().state(part.engine().name()))
                 .toList());
@@ -300,7 +300,7 @@ public final class PaddockEndpoint {
       Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> most) {
     return most.apply(Integer.MAX_VALUE).stream()
         .filter(hot -> engines.containsKey(hot.cache()))
-        .limit(HOT_KEYS)
+        .limit(MAX_HOT_KEYS)
         .map(hot -> describe(hot, requireNonNull(engines.get(hot.cache()))))
         .toList();
   }

@@ -95,10 +95,10 @@ public record PaddockHealth(String status, Map<String, Object> details) {
 
   /** Merges the states of Paddock instances, adding up counts and otherwise taking the worst. */
   static PaddockState combinedState(List<Paddock> engines) {
-    return combined(engines.stream().map(Paddock::state).toList());
+    return mergeStates(engines.stream().map(Paddock::state).toList());
   }
 
-  static PaddockState combined(List<PaddockState> states) {
+  static PaddockState mergeStates(List<PaddockState> states) {
     return new PaddockState(
         states.stream().allMatch(PaddockState::open),
         !states.isEmpty() && states.stream().allMatch(PaddockState::connected),

@@ -24,17 +24,17 @@ final class Reloads {
   private record Id(String cache, String key) {}
 
   /** The time between the ends of two loads, and whether the second load had waiters. */
-  private record Reload(long nanos, boolean awaited) {}
+  private record Reload(long intervalNanos, boolean hadWaiters) {}
 
   /** A key's recent reloads, newest first. */
-  private record History(String cache, long loadedNanos, List<Reload> reloads) {
+  private record History(String cache, long lastLoadEndNanos, List<Reload> reloads) {
     History afterLoad(long startNanos, long endNanos, boolean waited) {
-      if (startNanos - loadedNanos > 0) {
-        return withNewest(endNanos, new Reload(endNanos - loadedNanos, waited), 0);
+      if (startNanos - lastLoadEndNanos > 0) {
+        return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
       // This event belongs to the load that is already recorded.
-      return waited && !reloads.isEmpty() && !reloads.get(0).awaited
-          ? withNewest(loadedNanos, new Reload(reloads.get(0).nanos, true), 1)
+      return waited && !reloads.isEmpty() && !reloads.get(0).hadWaiters
+          ? withNewest(lastLoadEndNanos, new Reload(reloads.get(0).intervalNanos, true), 1)
           : this;
     }
 
@@ -51,7 +51,7 @@ final class Reloads {
   private final LongSupplier clock;
 
   /** The history of each key that has had a waiter. Racing updates describe the same load. */
-  private final LruMap<Id, History> keys = new LruMap<>(MAX_KEYS);
+  private final LruMap<Id, History> historyByKey = new LruMap<>(MAX_KEYS);
 
   Reloads(LongSupplier clock) {
     this.clock = clock;
@@ -59,30 +59,33 @@ final class Reloads {
 
   void onEvent(CacheEvent event) {
     if (event instanceof CacheEvent.LoadEnded load && load.end() == CacheEvent.LoadEnd.LOADED) {
-      onValue(event, load.duration(), false);
+      recordLoadEnd(event, load.duration(), false);
     } else if (event instanceof CacheEvent.WaitEnded wait
         && wait.end() == CacheEvent.WaitEnd.ANSWERED) {
-      onValue(event, wait.duration(), true);
+      recordLoadEnd(event, wait.duration(), true);
     }
   }
 
-  private void onValue(CacheEvent event, Duration took, boolean waited) {
+  private void recordLoadEnd(CacheEvent event, Duration took, boolean waited) {
     Id id = new Id(event.cache(), event.key());
-    History known = keys.get(id);
+    History known = historyByKey.get(id);
     long now = clock.getAsLong();
     if (known != null) {
-      keys.put(id, known.afterLoad(now - took.toNanos(), now, waited));
+      historyByKey.put(id, known.afterLoad(now - took.toNanos(), now, waited));
     } else if (waited) {
-      keys.put(id, new History(event.cache(), now, List.of()));
+      historyByKey.put(id, new History(event.cache(), now, List.of()));
     }
   }
 
   /** Returns whether callers have repeatedly waited for one of a cache's keys after it expired. */
   boolean hasWaitsAtExpiry(String cache, Duration shortestTtl) {
     long ttlNanos = TimeUnit.NANOSECONDS.convert(shortestTtl);
-    return keys.values().stream()
+    return historyByKey.values().stream()
         .filter(key -> key.cache.equals(cache))
-        .map(key -> key.reloads.stream().filter(each -> each.awaited && each.nanos > ttlNanos))
+        .map(
+            key ->
+                key.reloads.stream()
+                    .filter(each -> each.hadWaiters && each.intervalNanos > ttlNanos))
         .anyMatch(expiries -> expiries.count() >= MIN_EXPIRIES);
   }
 }

@@ -13,8 +13,8 @@ import java.util.Map;
 /**
  * One cache's statistics in this process, collected while it was protected or observed.
  *
- * @param avoided misses that another caller's load answered
- * @param avoidable observed loads that protection would have avoided
+ * @param avoidedLoads misses that another caller's load answered
+ * @param avoidableLoads observed loads that protection would have avoided
  * @param wastedWaits waits that did not end with another caller's value
  */
 record ReportStats(
@@ -22,8 +22,8 @@ record ReportStats(
     long hits,
     long loads,
     long loadNanos,
-    long avoided,
-    long avoidable,
+    long avoidedLoads,
+    long avoidableLoads,
     long waits,
     long wastedWaits,
     long waitNanos,
@@ -53,8 +53,8 @@ record ReportStats(
         hits + other.hits,
         loads + other.loads,
         loadNanos + other.loadNanos,
-        avoided + other.avoided,
-        avoidable + other.avoidable,
+        avoidedLoads + other.avoidedLoads,
+        avoidableLoads + other.avoidableLoads,
         waits + other.waits,
         wastedWaits + other.wastedWaits,
         waitNanos + other.waitNanos,
@@ -75,8 +75,8 @@ record ReportStats(
       all.put("hitRatio", Math.round(10_000.0 * hits / calls) / 10_000.0);
     }
     all.put("loads", loads);
-    all.put("loadsAvoided", avoided);
-    all.put("loadsAvoidable", avoidable);
+    all.put("loadsAvoided", avoidedLoads);
+    all.put("loadsAvoidable", avoidableLoads);
     all.put("waits", waits);
     all.put("waitsInVain", wastedWaits);
     all.put("waitTime", Duration.ofNanos(waitNanos).truncatedTo(ChronoUnit.MILLIS).toString());

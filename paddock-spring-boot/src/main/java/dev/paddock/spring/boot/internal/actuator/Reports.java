@@ -35,7 +35,7 @@ final class Reports {
   private final ConfigurableListableBeanFactory beans;
   private final CacheCounts counts;
   private final List<CacheManager> managers;
-  private final ProtectionSwitch modes;
+  private final ProtectionSwitch protectionSwitch;
 
   private record Adopted(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
 
@@ -44,7 +44,7 @@ final class Reports {
     this.counts =
         Beans.existing(beans, CacheCounts.class).stream().findAny().orElseGet(CacheCounts::new);
     this.managers = Beans.existing(beans, CacheManager.class);
-    this.modes = beans.getBean(ProtectionSwitch.class);
+    this.protectionSwitch = beans.getBean(ProtectionSwitch.class);
   }
 
   /**
@@ -53,16 +53,18 @@ final class Reports {
    */
   static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
     Reports reports = new Reports(beans);
-    return reports.all(reports.modes.renames()::reportedName);
+    return reports.buildReports(reports.protectionSwitch.renames()::reportedName);
   }
 
   /** Returns a cache's report by its declared or derived (per-tenant) name, or null if unknown. */
   static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
     CacheReport listed = of(beans).get(name);
-    return listed != null ? listed : new Reports(beans).all(UnaryOperator.identity()).get(name);
+    return listed != null
+        ? listed
+        : new Reports(beans).buildReports(UnaryOperator.identity()).get(name);
   }
 
-  private Map<String, CacheReport> all(UnaryOperator<String> rows) {
+  private Map<String, CacheReport> buildReports(UnaryOperator<String> rows) {
     Map<String, String> managed = new HashMap<>();
     managers.stream()
         .filter(manager -> new CacheGraph(manager).all(NativeCaching.class).findAny().isPresent())
@@ -92,7 +94,7 @@ final class Reports {
   private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<Part> parts = List.of(new Part(paddock, cache));
-    ReportStats stats = counts.of(cache.name());
+    ReportStats stats = counts.statsOf(cache.name());
     Advice advice =
         name == null
             ? null
@@ -111,7 +113,7 @@ final class Reports {
         parts.stream()
             .map(part -> part.engine().name())
             .distinct()
-            .map(counts::of)
+            .map(counts::statsOf)
             .reduce(ReportStats::plus)
             .orElseThrow();
     ReportStats stats =
@@ -125,14 +127,14 @@ final class Reports {
       ttl = expiry.timeToLive();
       settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
     }
-    ProtectionMode mode = modes.get(name);
+    ProtectionMode mode = protectionSwitch.get(name);
     // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;
     Advice.CacheProfile profile =
         profile(
-            modes.renames().reportedName(name),
+            protectionSwitch.renames().reportedName(name),
             true,
             parts,
             mode,

@@ -26,7 +26,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  */
 public final class AdoptedWriter implements MethodInterceptor {
   private final RedisCacheWriter target;
-  private volatile Supplier<@Nullable WriterCalls> binder = () -> null;
+  private volatile Supplier<@Nullable WriterCalls> rebinder = () -> null;
   private volatile @Nullable WriterCalls binding;
 
   private AdoptedWriter(RedisCacheWriter target) {
@@ -41,7 +41,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     Class<?> type = target.getClass();
     // Subclass a custom writer if possible, because applications cast getNativeCache() to it.
     factory.setProxyTargetClass(
-        !SpringInternals.isDefault(target)
+        !SpringInternals.isDefaultWriter(target)
             && !Modifier.isFinal(type.getModifiers())
             && Arrays.stream(type.getMethods())
                 .noneMatch(
@@ -72,14 +72,14 @@ public final class AdoptedWriter implements MethodInterceptor {
    * Returns whether a writer is adopted and handles this cache, even if protection is currently
    * switched off. Returns false for a cache that could not be opened, as with invalid settings.
    */
-  public static boolean protects(RedisCacheWriter writer, String cache) {
+  public static boolean handlesCache(RedisCacheWriter writer, String cache) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;
     return known != null && known.cache(cache) != null;
   }
 
   /** Returns whether a writer is adopted, and this cache's protection mode is OFF or OBSERVE. */
-  public static boolean bypasses(@Nullable Object writer, String cache) {
+  public static boolean bypassesProtection(@Nullable Object writer, String cache) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;
     AdoptedCache adopted = known == null ? null : known.cache(cache);
@@ -113,13 +113,14 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   /** Routes calls to {@code first}. If its store closes, {@code again} supplies a replacement. */
   void attach(WriterCalls first, Supplier<@Nullable WriterCalls> again) {
-    binder = again;
+    rebinder = again;
     binding = first;
   }
 
-  private @Nullable WriterCalls binding() {
+  private @Nullable WriterCalls rebindIfClosed() {
     WriterCalls known = binding;
-    WriterCalls renewed = known != null && known.writer().store().isClosed() ? binder.get() : null;
+    WriterCalls renewed =
+        known != null && known.writer().store().isClosed() ? rebinder.get() : null;
     if (renewed != null) {
       binding = renewed;
     }
@@ -134,7 +135,7 @@ public final class AdoptedWriter implements MethodInterceptor {
           ? around((RedisCacheWriter) requireNonNull(call.proceed()))
           : call.proceed();
     }
-    WriterCalls calls = binding();
+    WriterCalls calls = rebindIfClosed();
     return calls == null ? WriterCalls.passThrough(call) : calls.serve(call, name, key);
   }
 }

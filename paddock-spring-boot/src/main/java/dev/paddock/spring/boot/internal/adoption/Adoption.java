@@ -47,7 +47,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 public final class Adoption implements AutoCloseable {
   private static final Log log = Logs.of(Adoption.class);
   private static final int MAX_FACTORIES = 64;
-  private static final long REOPEN_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MIN_REOPEN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final String INTERCEPTION_WARNING =
       "only blocking methods are protected, a miss reads twice, and there is no early refresh, no"
           + " shared load in an outage, and no replay of failed writes";
@@ -58,15 +58,15 @@ public final class Adoption implements AutoCloseable {
    * Supplies the function that opens a store. The supplier may look up beans, but the function must
    * not, because it runs under the lock.
    */
-  private final Supplier<Function<FactoryRoute, AdoptedStore>> opener;
+  private final Supplier<Function<FactoryRoute, AdoptedStore>> storeOpener;
 
   private final Interception interception;
   private final CacheNames names;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<RedisConnectionFactory, AdoptedStore> stores = new ConcurrentHashMap<>();
   private final Map<RedisCacheWriter, RedisCacheWriter> proxies = new WeakIdentityMap<>();
-  private final Map<Cache, Boolean> inspected = new WeakIdentityMap<>();
-  private final Map<Class<?>, String> refusals = new ConcurrentHashMap<>();
+  private final Map<Cache, Boolean> inspectedCaches = new WeakIdentityMap<>();
+  private final Map<Class<?>, String> refusalReasons = new ConcurrentHashMap<>();
   private final AtomicBoolean signalledLoads = new AtomicBoolean();
   private final AtomicLong nextReopenNanos = new AtomicLong(System.nanoTime());
   private volatile boolean closed;
@@ -77,10 +77,10 @@ public final class Adoption implements AutoCloseable {
       PaddockProperties properties,
       ProtectionSwitch modes,
       Interception interception,
-      Supplier<Function<FactoryRoute, AdoptedStore>> opener) {
+      Supplier<Function<FactoryRoute, AdoptedStore>> storeOpener) {
     this.interception = interception;
     this.properties = properties;
-    this.opener = opener;
+    this.storeOpener = storeOpener;
     this.names = new CacheNames(properties, modes);
   }
 
@@ -94,9 +94,9 @@ public final class Adoption implements AutoCloseable {
 
   /** Adopts a cache that a method is about to use, in case its manager was not found at startup. */
   public void adoptIfNew(Cache cache) {
-    if (!inspected.containsKey(cache)) {
+    if (!inspectedCaches.containsKey(cache)) {
       adopt(cache);
-      inspected.put(cache, true);
+      inspectedCaches.put(cache, true);
     }
   }
 
@@ -124,7 +124,7 @@ public final class Adoption implements AutoCloseable {
       throw e;
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
       String reason = writer.getClass().getName() + " cannot be adopted: " + explain(e);
-      if (refusals.put(writer.getClass(), reason) == null) {
+      if (refusalReasons.put(writer.getClass(), reason) == null) {
         log.warn(reason + ". Its caches work as before, without stampede protection.");
       }
     }
@@ -169,7 +169,8 @@ public final class Adoption implements AutoCloseable {
     if (Capabilities.WRITER_UNSUPPORTED_REASON != null) {
       throw new IllegalStateException(Capabilities.WRITER_UNSUPPORTED_REASON);
     }
-    AdoptedStore store = store(factoryOf(writer), SpringInternals.writesInBackground(writer));
+    AdoptedStore store =
+        getOrOpenStore(factoryOf(writer), SpringInternals.writesInBackground(writer));
     if (store == null && !closed) {
       throw new IllegalStateException(
           "more than " + MAX_FACTORIES + " connection factories are in use");
@@ -250,7 +251,7 @@ public final class Adoption implements AutoCloseable {
     store.closeInBackground();
     long now = System.nanoTime();
     long next = nextReopenNanos.get();
-    if (now - next < 0 || !nextReopenNanos.compareAndSet(next, now + REOPEN_NANOS)) {
+    if (now - next < 0 || !nextReopenNanos.compareAndSet(next, now + MIN_REOPEN_INTERVAL_NANOS)) {
       return store;
     }
     log.warn(
@@ -261,7 +262,8 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Gets or opens a factory's store. Returns null after closing, or if there are too many. */
-  private @Nullable AdoptedStore store(RedisConnectionFactory factory, boolean background) {
+  private @Nullable AdoptedStore getOrOpenStore(
+      RedisConnectionFactory factory, boolean background) {
     while (!closed) {
       AdoptedStore store = existingStore(factory);
       if (store != null) {
@@ -286,7 +288,7 @@ public final class Adoption implements AutoCloseable {
   private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
     var observer = onOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);
-    Function<FactoryRoute, AdoptedStore> open = opener.get();
+    Function<FactoryRoute, AdoptedStore> open = storeOpener.get();
     boolean plain = interception.isPlain(factory, INTERCEPTION_WARNING);
     lock.lock();
     try {
@@ -318,17 +320,17 @@ public final class Adoption implements AutoCloseable {
     if (known != null || closed || FactoryStores.isStopped(factory)) {
       return known;
     }
-    AdoptedStore store = store(factory, false);
+    AdoptedStore store = getOrOpenStore(factory, false);
     if (store == null
         && !closed
-        && refusals.put(AdoptedStore.class, "too many factories") == null) {
+        && refusalReasons.put(AdoptedStore.class, "too many factories") == null) {
       log.warn("Too many connection factories: further cache-asides have no protection.");
     }
     return store;
   }
 
   public @Nullable String whyNotAdopted(RedisCacheWriter writer) {
-    return refusals.get(unwrapped(writer).getClass());
+    return refusalReasons.get(unwrapped(writer).getClass());
   }
 
   /**

@@ -19,17 +19,19 @@ import org.springframework.util.ClassUtils;
  * interface has moved.
  */
 public final class BootManagers implements ImportSelector {
-  private static final String BOOT_4 = "org.springframework.boot.cache.autoconfigure";
-  private static final String BOOT_3 = "org.springframework.boot.autoconfigure.cache";
+  private static final String BOOT_4_CACHE_PACKAGE = "org.springframework.boot.cache.autoconfigure";
+  private static final String BOOT_3_CACHE_PACKAGE = "org.springframework.boot.autoconfigure.cache";
 
   BootManagers() {}
 
   @Override
   public String[] selectImports(AnnotationMetadata importing) {
     String own = BootManagers.class.getPackageName();
-    return hasCustomizer(BOOT_4)
+    return hasCustomizer(BOOT_4_CACHE_PACKAGE)
         ? new String[] {own + ".Boot4ManagerConfiguration"}
-        : hasCustomizer(BOOT_3) ? new String[] {own + ".Boot3ManagerConfiguration"} : new String[0];
+        : hasCustomizer(BOOT_3_CACHE_PACKAGE)
+            ? new String[] {own + ".Boot3ManagerConfiguration"}
+            : new String[0];
   }
 
   private static boolean hasCustomizer(String name) {
@@ -41,7 +43,7 @@ public final class BootManagers implements ImportSelector {
   static void customize(RedisCacheManagerBuilder builder, PaddockProperties properties) {
     RedisCacheWriter writer = SpringInternals.writerOf(builder);
     if (writer != null
-        && SpringInternals.isDefault(writer)
+        && SpringInternals.isDefaultWriter(writer)
         && AdoptedOptions.adoptsAny(properties)) {
       builder.cacheWriter(AdoptedWriter.around(writer));
     }

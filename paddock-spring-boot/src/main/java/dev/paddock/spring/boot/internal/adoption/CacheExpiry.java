@@ -27,7 +27,7 @@ import org.springframework.util.ReflectionUtils;
 /** Determines the TTL of an adopted cache from the application's and Paddock's settings. */
 public final class CacheExpiry {
   /** The getter of a cache's TTL function, or null before Spring Data Redis 3.2. */
-  private static final @Nullable Method TTL_FUNCTION =
+  private static final @Nullable Method TTL_FUNCTION_GETTER =
       ClassUtils.getMethodIfAvailable(RedisCacheConfiguration.class, "getTtlFunction");
 
   private CacheExpiry() {}
@@ -60,7 +60,7 @@ public final class CacheExpiry {
 
   private static @Nullable Duration of(
       RedisCacheConfiguration configuration, Object key, @Nullable Object value) {
-    return TTL_FUNCTION == null
+    return TTL_FUNCTION_GETTER == null
         ? (Duration)
             ReflectionUtils.invokeMethod(
                 ClassUtils.getMethod(RedisCacheConfiguration.class, "getTtl"), configuration)
@@ -68,7 +68,7 @@ public final class CacheExpiry {
   }
 
   private static boolean hasTimeToIdle(RedisCacheConfiguration configuration) {
-    return TTL_FUNCTION != null && configuration.isTimeToIdleEnabled();
+    return TTL_FUNCTION_GETTER != null && configuration.isTimeToIdleEnabled();
   }
 
   public static @Nullable String whyNoEarlyRefresh(
@@ -148,7 +148,7 @@ public final class CacheExpiry {
    * not be called with a dummy key.
    */
   private static @Nullable Duration fixedTtl(RedisCacheConfiguration configuration) {
-    if (TTL_FUNCTION != null
+    if (TTL_FUNCTION_GETTER != null
         && !configuration
             .getTtlFunction()
             .getClass()

@@ -37,7 +37,7 @@ public final class CacheGraph {
   private final List<WriterField> writerFields = new ArrayList<>();
 
   /** A field that holds the innermost cache writer, or Paddock's proxy for it. */
-  public record WriterField(SpringInternals.Reference field, RedisCacheWriter writer) {}
+  public record WriterField(SpringInternals.FieldReference field, RedisCacheWriter writer) {}
 
   public CacheGraph(@Nullable Object root) {
     visit(root);
@@ -76,13 +76,14 @@ public final class CacheGraph {
       visit(Proxy.getInvocationHandler(node));
       return;
     }
-    for (SpringInternals.Reference field : SpringInternals.references(node)) {
+    for (SpringInternals.FieldReference field : SpringInternals.fieldReferences(node)) {
       Object value = field.get();
       if (value instanceof RedisCacheWriter writer
-          && (AdoptedWriter.of(writer) != null || (isMutable(node) && !decorates(writer)))) {
+          && (AdoptedWriter.of(writer) != null
+              || (isMutable(node) && !wrapsAnotherWriter(writer)))) {
         writerFields.add(new WriterField(field, writer));
       }
-      if (isRelevant(value)) {
+      if (isCacheComponent(value)) {
         visit(value);
       } else if (value instanceof RedisConnectionFactory) {
         nodes.add(value);
@@ -98,16 +99,16 @@ public final class CacheGraph {
     return !node.getClass().isRecord() && !node.getClass().isHidden();
   }
 
-  private static boolean decorates(RedisCacheWriter writer) {
+  private static boolean wrapsAnotherWriter(RedisCacheWriter writer) {
     Object plain = SpringInternals.unproxied(writer);
     Object target =
         Proxy.isProxyClass(plain.getClass()) ? Proxy.getInvocationHandler(plain) : plain;
     return isMutable(target)
-        && SpringInternals.references(target).stream()
+        && SpringInternals.fieldReferences(target).stream()
             .anyMatch(field -> field.get() instanceof RedisCacheWriter);
   }
 
-  private static boolean isRelevant(@Nullable Object value) {
+  private static boolean isCacheComponent(@Nullable Object value) {
     return value instanceof CacheManager
         || value instanceof CacheResolver
         || value instanceof Cache
@@ -131,7 +132,7 @@ public final class CacheGraph {
       }
     }
     try {
-      return elements.stream().takeWhile(CacheGraph::isRelevant).toList();
+      return elements.stream().takeWhile(CacheGraph::isCacheComponent).toList();
     } catch (ConcurrentModificationException e) {
       // Skipping the collection is safe: its caches are adopted when a method first uses them.
       return List.of();

@@ -26,12 +26,12 @@ import org.springframework.data.redis.cache.RedisCache;
  */
 public final class CacheNames {
   private final PaddockProperties properties;
-  private final ProtectionSwitch modes;
+  private final ProtectionSwitch protectionSwitch;
   private final Map<Cache, String> redisNameByDecorator = new WeakIdentityMap<>();
 
-  CacheNames(PaddockProperties properties, ProtectionSwitch modes) {
+  CacheNames(PaddockProperties properties, ProtectionSwitch protectionSwitch) {
     this.properties = properties;
-    this.modes = modes;
+    this.protectionSwitch = protectionSwitch;
   }
 
   public void recordRenames(Set<String> names, Collection<? extends Cache> caches) {
@@ -41,18 +41,19 @@ public final class CacheNames {
     Iterator<? extends Cache> resolved = caches.iterator();
     for (String name : names) {
       Cache cache = resolved.next();
-      boolean needed = CacheOptions.isConfigured(name, properties) || modes.isSwitched(name);
+      boolean needed =
+          CacheOptions.isConfigured(name, properties) || protectionSwitch.isSwitched(name);
       // Some managers create a decorator for each call, and looking behind one takes reflection.
       String actual = needed ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
-        modes.onRenamed(name, actual, needed);
+        protectionSwitch.onRenamed(name, actual, needed);
       }
     }
   }
 
   /** Returns the name under which a cache's properties are set. */
   public String configuredName(String name) {
-    return modes.renames().configuredName(name);
+    return protectionSwitch.renames().configuredName(name);
   }
 
   private String nameInRedis(Cache cache) {
@@ -61,11 +62,11 @@ public final class CacheNames {
     }
     return cache instanceof RedisCache
         ? cache.getName()
-        : redisNameByDecorator.computeIfAbsent(cache, CacheNames::nameBehind);
+        : redisNameByDecorator.computeIfAbsent(cache, CacheNames::nameBehindDecorator);
   }
 
   /** Returns the wrapped Redis cache's name if there is exactly one, or else the decorator's. */
-  private static String nameBehind(Cache decorator) {
+  private static String nameBehindDecorator(Cache decorator) {
     var names = new CacheGraph(decorator).all(RedisCache.class).map(Cache::getName).toList();
     return names.size() == 1 ? names.get(0) : decorator.getName();
   }

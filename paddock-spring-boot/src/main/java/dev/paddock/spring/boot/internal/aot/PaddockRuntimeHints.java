@@ -71,8 +71,8 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
       hints.proxies().registerJdkProxy(store);
       hints.reflection().registerType(store, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
-    registerProbes(hints, loader);
-    registerSessions(hints, loader);
+    registerFeatureDetectionHints(hints, loader);
+    registerJpaSessionHints(hints, loader);
     // The engine calls the getters of these classes by reflection, to recognize an overload.
     for (String name :
         List.of(
@@ -87,7 +87,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
   }
 
   /** Registers the members that the outbox reads to find the age of a JPA session. */
-  private static void registerSessions(RuntimeHints hints, @Nullable ClassLoader loader) {
+  private static void registerJpaSessionHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints
         .reflection()
         .registerTypeIfPresent(
@@ -103,7 +103,8 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
   }
 
   /** Registers the classes and files that {@link Capabilities} and {@link Artifacts} look for. */
-  private static void registerProbes(RuntimeHints hints, @Nullable ClassLoader loader) {
+  private static void registerFeatureDetectionHints(
+      RuntimeHints hints, @Nullable ClassLoader loader) {
     hints
         .resources()
         .registerPattern(Artifacts.ADOPT_MARKER)
@@ -115,7 +116,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     for (String name :
         List.of(
             Capabilities.TRANSACTION_LISTENER_CLASS,
-            Capabilities.LETTUCE_OPTION,
+            Capabilities.RECENT_LETTUCE_CLASS,
             CallTrace.TRACER)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }

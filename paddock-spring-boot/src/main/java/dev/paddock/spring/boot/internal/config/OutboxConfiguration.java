@@ -30,11 +30,12 @@ public final class OutboxConfiguration {
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Capabilities.TRANSACTION_LISTENERS && isWanted(context.getEnvironment());
+      return Capabilities.HAS_TRANSACTION_LISTENERS
+          && isEnabledByProperty(context.getEnvironment());
     }
   }
 
-  public static boolean isWanted(Environment environment) {
+  public static boolean isEnabledByProperty(Environment environment) {
     return Binder.get(environment)
         .bind("paddock.outbox.enabled", Boolean.class)
         .orElseGet(() -> false);

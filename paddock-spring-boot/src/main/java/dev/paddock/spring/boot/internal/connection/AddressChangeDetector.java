@@ -13,7 +13,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 final class AddressChangeDetector {
   private final Supplier<Object> address;
   private final Object initialAddress;
-  private final AtomicBoolean seen = new AtomicBoolean();
+  private final AtomicBoolean changeSeen = new AtomicBoolean();
 
   AddressChangeDetector(RedisConnectionFactory factory) {
     this.address = FactoryStores.address(factory, true);
@@ -25,13 +25,15 @@ final class AddressChangeDetector {
    * missed invalidations by then.
    */
   boolean hasAddressChanged() {
-    if (!seen.get() && !address.get().equals(initialAddress) && seen.compareAndSet(false, true)) {
+    if (!changeSeen.get()
+        && !address.get().equals(initialAddress)
+        && changeSeen.compareAndSet(false, true)) {
       Logs.of(FactoryStores.class)
           .warn(
               "The connection factory has another server or database now, so "
                   + FactoryStores.NO_CACHING_WARNING
                   + ".");
     }
-    return seen.get();
+    return changeSeen.get();
   }
 }

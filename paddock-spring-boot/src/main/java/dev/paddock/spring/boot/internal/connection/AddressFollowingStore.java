@@ -26,21 +26,21 @@ import org.springframework.util.ReflectionUtils;
  */
 final class AddressFollowingStore {
   private final FillStore originalStore;
-  private final AddressChangeDetector repointing;
+  private final AddressChangeDetector addressChangeDetector;
   private final Supplier<CompletionStage<? extends FillStore>> opener;
   private final AtomicReference<CompletableFuture<FillStore>> factoryStore =
       new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
-  private final FillStore adopted = view(FillStore.class, FillStore::adopted);
+  private final FillStore adopted = newProxy(FillStore.class, FillStore::adopted);
   private final MarkerStore markers =
-      view(MarkerStore.class, store -> requireNonNull(store.markers()));
+      newProxy(MarkerStore.class, store -> requireNonNull(store.markers()));
   private volatile boolean closed;
 
   private AddressFollowingStore(
       FillStore originalStore,
-      AddressChangeDetector repointing,
+      AddressChangeDetector addressChangeDetector,
       Supplier<CompletionStage<? extends FillStore>> opener) {
     this.originalStore = originalStore;
-    this.repointing = repointing;
+    this.addressChangeDetector = addressChangeDetector;
     this.opener = opener;
   }
 
@@ -49,10 +49,10 @@ final class AddressFollowingStore {
       AddressChangeDetector repointing,
       Supplier<CompletionStage<? extends FillStore>> opener) {
     return new AddressFollowingStore(originalStore, repointing, opener)
-        .view(FillStore.class, store -> store);
+        .newProxy(FillStore.class, store -> store);
   }
 
-  private <T> T view(Class<T> type, Function<FillStore, T> part) {
+  private <T> T newProxy(Class<T> type, Function<FillStore, T> part) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
@@ -73,7 +73,7 @@ final class AddressFollowingStore {
         yield latestOpenAttempt().thenAccept(FillStore::close);
       }
       default ->
-          closed || !repointing.hasAddressChanged()
+          closed || !addressChangeDetector.hasAddressChanged()
               ? ReflectionUtils.invokeMethod(method, part.apply(originalStore), args)
               : invokeOnFactoryStore(part, proxy, method, args);
     };

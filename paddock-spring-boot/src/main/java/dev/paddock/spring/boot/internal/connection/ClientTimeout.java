@@ -23,8 +23,8 @@ public final class ClientTimeout {
           ? "spring.redis"
           : "spring.data.redis";
 
-  private static final Duration LETTUCE_DEFAULT = Duration.ofMinutes(1);
-  private static final String BOOT_BEAN = "redisConnectionFactory";
+  private static final Duration LETTUCE_DEFAULT_TIMEOUT = Duration.ofMinutes(1);
+  private static final String BOOT_FACTORY_BEAN_NAME = "redisConnectionFactory";
 
   private ClientTimeout() {}
 
@@ -39,7 +39,7 @@ public final class ClientTimeout {
     Object target = SpringInternals.unproxied(factory);
     if (!FactoryStores.isLettuce(factory)
         || !(target instanceof LettuceConnectionFactory lettuce)
-        || !lettuce.getClientConfiguration().getCommandTimeout().equals(LETTUCE_DEFAULT)) {
+        || !lettuce.getClientConfiguration().getCommandTimeout().equals(LETTUCE_DEFAULT_TIMEOUT)) {
       return "";
     }
     String wait = " The Redis client's timeout is unset, so a command can wait a minute: set ";
@@ -52,11 +52,14 @@ public final class ClientTimeout {
 
   /** Returns whether Spring Boot created the factory, so that its timeout property applies. */
   private static boolean isMadeByBoot(Object factory, ConfigurableListableBeanFactory beans) {
-    Object bean = beans.containsSingleton(BOOT_BEAN) ? beans.getSingleton(BOOT_BEAN) : null;
+    Object bean =
+        beans.containsSingleton(BOOT_FACTORY_BEAN_NAME)
+            ? beans.getSingleton(BOOT_FACTORY_BEAN_NAME)
+            : null;
     return bean != null
         && SpringInternals.unproxied(bean) == factory
-        && beans.containsBeanDefinition(BOOT_BEAN)
-        && String.valueOf(beans.getBeanDefinition(BOOT_BEAN).getFactoryBeanName())
+        && beans.containsBeanDefinition(BOOT_FACTORY_BEAN_NAME)
+        && String.valueOf(beans.getBeanDefinition(BOOT_FACTORY_BEAN_NAME).getFactoryBeanName())
             .startsWith("org.springframework.boot.");
   }
 }

@@ -42,7 +42,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   private final RedisConnectionFactory factory;
   private final Events events;
-  private final Executor control;
+  private final Executor controlExecutor;
   private final Executor readers;
   private volatile CompletableFuture<Boolean> opened = new CompletableFuture<>();
   private volatile boolean closed;
@@ -65,16 +65,17 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   private long lingeringSince;
 
-  FactoryPubSub(RedisConnectionFactory factory, Events events, Executor control, Executor readers) {
+  FactoryPubSub(
+      RedisConnectionFactory factory, Events events, Executor controlExecutor, Executor readers) {
     this.factory = factory;
     this.events = events;
-    this.control = control;
+    this.controlExecutor = controlExecutor;
     this.readers = readers;
   }
 
   @Override
   public void send(boolean subscribe, byte[] channel) {
-    control.execute(
+    controlExecutor.execute(
         () -> {
           try {
             if (!subscribe) {
@@ -85,7 +86,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
             }
           } catch (RuntimeException e) {
             if (channels.isEmpty()) {
-              release();
+              releaseConnection();
             }
             if (FactoryTransport.translate(e, true) instanceof RedisReplyException refusal) {
               events.rejected(channel, String.valueOf(refusal.getMessage()));
@@ -134,7 +135,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
       lingeringChannel = channel;
       lingeringSince = System.nanoTime();
     } else {
-      release();
+      releaseConnection();
     }
   }
 
@@ -171,15 +172,15 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
             events.failed(null);
           } else if (lingeringChannel != null
               && System.nanoTime() - lingeringSince >= LINGER.toNanos()) {
-            release();
+            releaseConnection();
           } else {
             checkLater(borrowed);
           }
         };
-    CompletableFuture.delayedExecutor(1, SECONDS, control).execute(check);
+    CompletableFuture.delayedExecutor(1, SECONDS, controlExecutor).execute(check);
   }
 
-  private void release() {
+  private void releaseConnection() {
     RedisConnection borrowed = connection;
     if (borrowed == null) {
       return;
@@ -199,7 +200,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   @Override
   public CompletionStage<?> close() {
     closed = true;
-    return CompletableFuture.runAsync(this::release, control);
+    return CompletableFuture.runAsync(this::releaseConnection, controlExecutor);
   }
 
   @Override

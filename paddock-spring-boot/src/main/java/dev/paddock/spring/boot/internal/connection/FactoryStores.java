@@ -54,7 +54,7 @@ public final class FactoryStores {
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
-    RedisConnectionFactory target = target(factory, interception, forManager);
+    RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, forManager);
     if (target == null) {
       return PaddockConnections.store(null);
     }
@@ -63,7 +63,7 @@ public final class FactoryStores {
             RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
     boolean lends = usesFactoryConnections(target, interception);
     StoreFactory usual = lends ? lent : PaddockConnections.store(target);
-    if (!forManager || interception.switchesOwnCachesOff()) {
+    if (!forManager || interception.areOwnCachesDisabled()) {
       return usual;
     }
     AddressChangeDetector repointing = new AddressChangeDetector(target);
@@ -84,14 +84,14 @@ public final class FactoryStores {
   /** Returns the store for locks. Any thread renews them, so per-thread routing cannot apply. */
   public static LeaseStoreFactory forLocks(
       @Nullable RedisConnectionFactory factory, Interception interception) {
-    RedisConnectionFactory target = target(factory, interception, false);
+    RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, false);
     return target != null && usesFactoryConnections(target, interception)
         ? (environment, options) ->
             RedisLeaseStore.open(new FactoryTransport(target, environment), environment, options)
         : PaddockConnections.leases(target);
   }
 
-  private static @Nullable RedisConnectionFactory target(
+  private static @Nullable RedisConnectionFactory unwrapAndCheckInterception(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     if (factory == null) {
       return null;
@@ -113,7 +113,7 @@ public final class FactoryStores {
   private static boolean usesFactoryConnections(
       RedisConnectionFactory factory, Interception interception) {
     return interception.interceptingClassName(factory) == null
-        && !(Capabilities.OWN_LETTUCE_CONNECTIONS && isLettuce(factory));
+        && !(Capabilities.SUPPORTS_OWN_LETTUCE_CONNECTIONS && isLettuce(factory));
   }
 
   /**
@@ -150,7 +150,7 @@ public final class FactoryStores {
 
   /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryScript}. */
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
-    return !Capabilities.OWN_LETTUCE_CONNECTIONS
+    return !Capabilities.SUPPORTS_OWN_LETTUCE_CONNECTIONS
         && isLettuce(factory)
         && ((LettuceConnectionFactory) SpringInternals.unproxied(factory))
             .getClientConfiguration()
@@ -162,7 +162,8 @@ public final class FactoryStores {
     return isA(LETTUCE, factory);
   }
 
-  public static @Nullable RedisStandaloneConfiguration standalone(RedisConnectionFactory factory) {
+  public static @Nullable RedisStandaloneConfiguration standaloneConfiguration(
+      RedisConnectionFactory factory) {
     Object target = SpringInternals.unproxied(factory);
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).getStandaloneConfiguration();

@@ -23,14 +23,15 @@ final class FactorySubscriptions {
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(1);
 
   /** Sends the subscribe and unsubscribe commands. At most one command per channel is queued. */
-  private final ThreadPoolExecutor control = Workers.pool("paddock-subscribe-", 1, 500_000);
+  private final ThreadPoolExecutor controlExecutor =
+      Workers.newDaemonPool("paddock-subscribe-", 1, 500_000);
 
-  private final ThreadPoolExecutor readers = Workers.pool("paddock-messages-", 2, 1);
+  private final ThreadPoolExecutor readers = Workers.newDaemonPool("paddock-messages-", 2, 1);
   private final Subscriptions subscriptions;
   private volatile boolean paused;
 
   FactorySubscriptions(RedisConnectionFactory factory, Environment environment) {
-    control.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    controlExecutor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
     boolean usable = FactoryStores.canSpareConnection(factory);
     this.subscriptions =
         new Subscriptions(
@@ -41,7 +42,7 @@ final class FactorySubscriptions {
               if (!usable || paused || FactoryStores.isStopped(factory)) {
                 events.failed(new ConnectException("the factory has no connection to spare"));
               } else {
-                events.opened(new FactoryPubSub(factory, events, control, readers));
+                events.opened(new FactoryPubSub(factory, events, controlExecutor, readers));
               }
             });
   }
@@ -56,13 +57,13 @@ final class FactorySubscriptions {
     if (on && subscriptions.isConnected()) {
       subscriptions.reconnect();
       // A command that is still in flight when the client shuts down would never end.
-      Workers.awaitQuietly(CompletableFuture.runAsync(() -> {}, control), RELEASE_WAIT);
+      Workers.awaitQuietly(CompletableFuture.runAsync(() -> {}, controlExecutor), RELEASE_WAIT);
     }
   }
 
   void close() {
     Workers.awaitQuietly(subscriptions.close().toCompletableFuture(), RELEASE_WAIT);
-    control.shutdown();
+    controlExecutor.shutdown();
     // A subscription that is still waiting for its confirmation will never get one.
     readers.shutdownNow();
   }

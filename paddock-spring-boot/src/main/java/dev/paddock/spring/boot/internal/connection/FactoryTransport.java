@@ -15,7 +15,7 @@ import dev.paddock.redis.internal.AnyShardReader;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spring.boot.internal.connection.RefreshConnectionSelector.Lane;
+import dev.paddock.spring.boot.internal.connection.RefreshConnectionSelector.ConnectionKind;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -41,7 +41,7 @@ import reactor.core.publisher.Mono;
 /** Sends the engine's Redis commands through a {@link FactoryRoute}. */
 public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Reads the time in a script, because twemproxy closes the connection on a plain TIME. */
-  private static final byte[] TIME =
+  private static final byte[] TIME_SCRIPT =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
 
   private static final Pattern ERROR_REPLY =
@@ -88,7 +88,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public CompletionStage<byte @Nullable []> get(byte[] key) {
     return this.<byte @Nullable []>send(
         null,
-        Lane.USUAL,
+        ConnectionKind.USUAL,
         connection -> connection.stringCommands().get(key),
         () ->
             connection ->
@@ -131,7 +131,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       Supplier<Function<ReactiveScriptingCommands, Flux<ByteBuffer>>> reactive) {
     return send(
         keys[0],
-        route.laneOf(args),
+        route.connectionKindOf(args),
         connection -> flattenReply(blocking.apply(connection)),
         () ->
             connection ->
@@ -151,7 +151,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     }
     return send(
         null,
-        Lane.BLOCKING,
+        ConnectionKind.BLOCKING,
         redis ->
             flattenReply(
                 FactoryStores.isLettuce(factory)
@@ -169,7 +169,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   }
 
   private CompletionStage<Long> scriptTime(byte[] probe) {
-    return eval(TIME, new byte[][] {probe}, new byte[0][])
+    return eval(TIME_SCRIPT, new byte[][] {probe}, new byte[0][])
         .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)))
         .exceptionallyCompose(
             failure -> {
@@ -185,7 +185,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private CompletionStage<Long> plainTime() {
     return send(
         null,
-        Lane.USUAL,
+        ConnectionKind.USUAL,
         connection -> requireNonNull(connection.serverCommands().time()) * 1_000,
         () -> connection -> connection.serverCommands().time().map(millis -> millis * 1_000));
   }
@@ -219,7 +219,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
 
   private <T extends @Nullable Object> CompletionStage<T> send(
       byte @Nullable [] key,
-      Lane lane,
+      ConnectionKind lane,
       Function<RedisConnection, T> blocking,
       Supplier<Function<ReactiveRedisConnection, Mono<T>>> reactive) {
     CompletableFuture<T> result = new CompletableFuture<>();

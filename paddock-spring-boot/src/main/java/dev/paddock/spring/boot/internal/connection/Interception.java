@@ -65,20 +65,20 @@ public final class Interception {
       };
 
   private final ListableBeanFactory beans;
-  private final Set<String> trusted;
-  private final Set<String> reported = ConcurrentHashMap.newKeySet();
+  private final Set<String> trustedClassNames;
+  private final Set<String> loggedWarnings = ConcurrentHashMap.newKeySet();
   volatile BooleanSupplier ownCachesOff = () -> false;
 
-  public Interception(ListableBeanFactory beans, Collection<String> trusted) {
+  public Interception(ListableBeanFactory beans, Collection<String> trustedClassNames) {
     this.beans = beans;
-    this.trusted = Set.copyOf(trusted);
+    this.trustedClassNames = Set.copyOf(trustedClassNames);
   }
 
   /**
    * Returns whether Paddock's own cache manager has stopped caching, because its factory is
    * intercepted or has changed its server or database.
    */
-  public boolean switchesOwnCachesOff() {
+  public boolean areOwnCachesDisabled() {
     return ownCachesOff.getAsBoolean();
   }
 
@@ -153,21 +153,21 @@ public final class Interception {
                     : advice.getClass())
         // A lambda goes by the name of the class that it is written in.
         .map(type -> type.getName().replaceFirst("\\$\\$.*", ""))
-        .filter(name -> !trusted.contains(name))
+        .filter(name -> !trustedClassNames.contains(name))
         .findFirst();
   }
 
   /** Returns the name of the advice, target source or subclass that intercepts calls, or null. */
   @Nullable String interceptingClassName(Object object) {
     if (!(object instanceof Advised proxy)) {
-      return interceptingClassName(object.getClass(), trusted);
+      return interceptingClassName(object.getClass(), trustedClassNames);
     }
     String source = proxy.getTargetSource().getClass().getName();
     Class<?> target = proxy.getTargetClass();
     return firstUntrustedAdvice(proxy)
         .orElse(
-            trusted.contains(source) && target != null
-                ? interceptingClassName(target, trusted)
+            trustedClassNames.contains(source) && target != null
+                ? interceptingClassName(target, trustedClassNames)
                 : source);
   }
 
@@ -197,9 +197,9 @@ public final class Interception {
     String obstacle = interceptingClassName(object);
     if (obstacle != null
         && object instanceof Advised proxy
-        && !reported.contains(obstacle + consequence)
+        && !loggedWarnings.contains(obstacle + consequence)
         && firstUntrustedAdvice(proxy).isPresent()
-        && reported.add(obstacle + consequence)) {
+        && loggedWarnings.add(obstacle + consequence)) {
       Logs.of(Interception.class).warn(explain(object, obstacle, consequence));
     }
     return obstacle == null;

@@ -37,7 +37,7 @@ final class PaddockConnections {
   private PaddockConnections() {}
 
   static StoreFactory store(@Nullable RedisConnectionFactory found) {
-    LettuceConnectionFactory factory = lettuce(found);
+    LettuceConnectionFactory factory = requireSupportedLettuce(found);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
         ? clients(configuration).connect(nodes(factory, configuration))
@@ -48,14 +48,15 @@ final class PaddockConnections {
   }
 
   static LeaseStoreFactory leases(@Nullable RedisConnectionFactory found) {
-    LettuceConnectionFactory factory = lettuce(found);
+    LettuceConnectionFactory factory = requireSupportedLettuce(found);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
         ? clients(configuration).leases(nodes(factory, configuration))
         : clients(configuration).leases(address(factory, configuration));
   }
 
-  private static LettuceConnectionFactory lettuce(@Nullable RedisConnectionFactory found) {
+  private static LettuceConnectionFactory requireSupportedLettuce(
+      @Nullable RedisConnectionFactory found) {
     if (found instanceof LettuceConnectionFactory lettuce) {
       refuseUnsupported(lettuce);
       return lettuce;

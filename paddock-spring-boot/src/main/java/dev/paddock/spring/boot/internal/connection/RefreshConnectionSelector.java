@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * one reactive connection, so a refresh takes the other one.
  */
 final class RefreshConnectionSelector {
-  enum Lane {
+  enum ConnectionKind {
     USUAL,
     BLOCKING,
     REACTIVE
@@ -33,35 +33,39 @@ final class RefreshConnectionSelector {
    */
   private static final int MAX_OWNERS = 1_024;
 
-  private static final ThreadLocal<@Nullable Lane> LANE_FOR_NEW_LEASE = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable ConnectionKind> KIND_FOR_NEW_LEASE =
+      new ThreadLocal<>();
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Map<ByteBuffer, Lane> byOwner = new LinkedHashMap<>(16, 0.75f, true);
-  private volatile boolean used;
+  private final Map<ByteBuffer, ConnectionKind> kindByLeaseOwner =
+      new LinkedHashMap<>(16, 0.75f, true);
+  private volatile boolean anyRefreshStarted;
 
   /** Runs a task that requests a lease. All scripts of that lease will use the given connection. */
-  <T> T runOnLane(Lane lane, Supplier<T> task) {
-    used = true;
-    LANE_FOR_NEW_LEASE.set(lane);
+  <T> T runOnConnection(ConnectionKind lane, Supplier<T> task) {
+    anyRefreshStarted = true;
+    KIND_FOR_NEW_LEASE.set(lane);
     try {
       return task.get();
     } finally {
-      LANE_FOR_NEW_LEASE.remove();
+      KIND_FOR_NEW_LEASE.remove();
     }
   }
 
-  Lane of(byte[][] args) {
-    if (!used || args.length == 0 || args[0].length < OWNER_BYTES) {
-      return Lane.USUAL;
+  ConnectionKind of(byte[][] args) {
+    if (!anyRefreshStarted || args.length == 0 || args[0].length < OWNER_BYTES) {
+      return ConnectionKind.USUAL;
     }
     ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_BYTES);
-    Lane chosen = LANE_FOR_NEW_LEASE.get();
+    ConnectionKind chosen = KIND_FOR_NEW_LEASE.get();
     lock.lock();
     try {
-      if (chosen != null && byOwner.put(owner, chosen) == null && byOwner.size() > MAX_OWNERS) {
-        byOwner.remove(byOwner.keySet().iterator().next());
+      if (chosen != null
+          && kindByLeaseOwner.put(owner, chosen) == null
+          && kindByLeaseOwner.size() > MAX_OWNERS) {
+        kindByLeaseOwner.remove(kindByLeaseOwner.keySet().iterator().next());
       }
-      return byOwner.getOrDefault(owner, Lane.USUAL);
+      return kindByLeaseOwner.getOrDefault(owner, ConnectionKind.USUAL);
     } finally {
       lock.unlock();
     }

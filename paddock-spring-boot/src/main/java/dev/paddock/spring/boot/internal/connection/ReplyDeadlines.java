@@ -22,9 +22,9 @@ import org.springframework.dao.QueryTimeoutException;
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
 final class ReplyDeadlines {
   /** The extra time allowed for a key scan, because all its commands share one deadline. */
-  private static final long SWEEP_NANOS = Duration.ofMinutes(10).toNanos();
+  private static final long EXTRA_SCAN_NANOS = Duration.ofMinutes(10).toNanos();
 
-  private final Map<CompletableFuture<?>, Long> unanswered = new ConcurrentHashMap<>();
+  private final Map<CompletableFuture<?>, Long> deadlineByPendingReply = new ConcurrentHashMap<>();
 
   private final long timeoutNanos;
 
@@ -40,11 +40,12 @@ final class ReplyDeadlines {
   <T extends @Nullable Object> CompletableFuture<T> withDeadline(
       CompletableFuture<T> reply, boolean sweep) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    unanswered.put(reply, System.nanoTime() + timeoutNanos + (sweep ? SWEEP_NANOS : 0));
+    deadlineByPendingReply.put(
+        reply, System.nanoTime() + timeoutNanos + (sweep ? EXTRA_SCAN_NANOS : 0));
     var unused =
         reply.whenComplete(
             (value, failure) -> {
-              unanswered.remove(reply);
+              deadlineByPendingReply.remove(reply);
               if (failure == null) {
                 result.complete(value);
               } else {
@@ -59,14 +60,16 @@ final class ReplyDeadlines {
   }
 
   private void checkLater() {
-    if (!checking.get() && !unanswered.isEmpty() && checking.compareAndSet(false, true)) {
+    if (!checking.get()
+        && !deadlineByPendingReply.isEmpty()
+        && checking.compareAndSet(false, true)) {
       CompletableFuture.delayedExecutor(1, SECONDS, Runnable::run).execute(this::check);
     }
   }
 
   private void check() {
     long now = System.nanoTime();
-    unanswered.forEach(
+    deadlineByPendingReply.forEach(
         (reply, deadline) -> {
           if (now - deadline >= 0) {
             reply.cancel(false);

@@ -25,7 +25,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 final class SpareConnection implements RedisConnectionFactory {
 
   private final LettuceConnectionFactory factory;
-  private final ReentrantLock connecting = new ReentrantLock();
+  private final ReentrantLock connectLock = new ReentrantLock();
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> shared;
   private volatile boolean closed;
 
@@ -46,7 +46,7 @@ final class SpareConnection implements RedisConnectionFactory {
   @Override
   public RedisConnection getConnection() {
     RedisClient client = (RedisClient) factory.getRequiredNativeClient();
-    connecting.lock();
+    connectLock.lock();
     try {
       if (shared == null && !closed) {
         shared = client.connect(ByteArrayCodec.INSTANCE);
@@ -54,7 +54,7 @@ final class SpareConnection implements RedisConnectionFactory {
     } catch (RedisException e) {
       throw new RedisConnectionFailureException("Unable to connect to Redis", e);
     } finally {
-      connecting.unlock();
+      connectLock.unlock();
     }
     StatefulRedisConnection<byte[], byte[]> open = shared;
     if (closed || open == null) {

@@ -58,7 +58,7 @@ public final class AdoptedOptions {
   private static final Map<String, Object> COORDINATED_OVERRIDES =
       Map.of("jitter", 0.0, "max-queued-invalidations", 0, "return-when-queued", false);
 
-  private static final Duration MAX_LOAD_TIME = Duration.ofSeconds(30);
+  private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
 
   private final String name;
   private final PaddockProperties properties;
@@ -99,7 +99,7 @@ public final class AdoptedOptions {
   }
 
   public boolean refreshesEarly() {
-    return hasEarlyRefresh() || hasRefreshPoint();
+    return hasEarlyRefresh() || hasEarlyRefreshAt();
   }
 
   private boolean hasEarlyRefresh() {
@@ -107,7 +107,7 @@ public final class AdoptedOptions {
     return beta != null && beta > 0;
   }
 
-  private boolean hasRefreshPoint() {
+  private boolean hasEarlyRefreshAt() {
     Double part = perCacheSetting(CacheSettings::getEarlyRefreshAt);
     return part != null && part < 1;
   }
@@ -115,7 +115,7 @@ public final class AdoptedOptions {
   /** Describes each setting that is dropped because it conflicts with another. */
   public List<String> conflicts() {
     List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflicts());
-    if (hasEarlyRefresh() && hasRefreshPoint()) {
+    if (hasEarlyRefresh() && hasEarlyRefreshAt()) {
       conflicts.add(
           CacheOptions.source(name, properties, "early-refresh", CacheSettings::getEarlyRefresh)
               + " has no effect: early-refresh-at is set too. Remove one of them");
@@ -170,7 +170,7 @@ public final class AdoptedOptions {
     }
     CacheOptions.apply(name, properties, builder, common);
     Set<String> own = new HashSet<>(PER_CACHE_PROPERTIES);
-    if (hasEarlyRefresh() && hasRefreshPoint()) {
+    if (hasEarlyRefresh() && hasEarlyRefreshAt()) {
       own.remove("early-refresh");
     }
     CacheOptions.applyPerCache(name, properties, builder, own);
@@ -178,7 +178,7 @@ public final class AdoptedOptions {
       builder.jitter(0);
     }
     if (get(CacheSettings::getMaxWait).isEmpty()) {
-      builder.maxWait(get(CacheSettings::getMaxLoadTime).orElse(MAX_LOAD_TIME));
+      builder.maxWait(get(CacheSettings::getMaxLoadTime).orElse(DEFAULT_MAX_LOAD_TIME));
     }
     if (get(CacheSettings::getAdaptiveWaiting).isEmpty()) {
       builder.adaptiveWaiting(true);

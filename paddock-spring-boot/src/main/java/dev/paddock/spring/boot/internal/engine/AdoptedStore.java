@@ -52,9 +52,9 @@ public final class AdoptedStore {
   private final FactoryRoute route;
   private final PaddockProperties properties;
   private final ProtectionSwitch protection;
-  private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
-  private final Map<String, Optional<AdoptedCache>> coordinated = new ConcurrentHashMap<>();
-  private final Map<String, Optional<AdoptedCache>> asides = new ConcurrentHashMap<>();
+  private final Map<String, Optional<AdoptedCache>> adoptedCaches = new ConcurrentHashMap<>();
+  private final Map<String, Optional<AdoptedCache>> coordinatedCaches = new ConcurrentHashMap<>();
+  private final Map<String, Optional<AdoptedCache>> cacheAsides = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> engines = new ConcurrentHashMap<>();
   private final Map<String, Set<CacheUsage>> usages = new ConcurrentHashMap<>();
   private final BackgroundStoreFactory store;
@@ -112,7 +112,7 @@ public final class AdoptedStore {
   }
 
   /** Returns the object of this type that is attached to the store, and creates it on first use. */
-  public <T> T stateOf(Class<T> type, Function<AdoptedStore, T> create) {
+  public <T> T getOrCreateAttachment(Class<T> type, Function<AdoptedStore, T> create) {
     return type.cast(attachments.computeIfAbsent(type, absent -> create.apply(this)));
   }
 
@@ -163,18 +163,23 @@ public final class AdoptedStore {
   /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
   public @Nullable AdoptedCache cache(String name) {
     return withName(
-        name, find(protection.renames().configuredName(name), byName, CacheUsage.ADOPTED));
+        name,
+        getOrOpen(protection.renames().configuredName(name), adoptedCaches, CacheUsage.ADOPTED));
   }
 
   /** Works like {@link #cache}, for a cache that is protected through {@code coordinate=true}. */
-  public @Nullable AdoptedCache coordinated(String name) {
+  public @Nullable AdoptedCache getOrOpenCoordinated(String name) {
     return withName(
-        name, find(protection.renames().configuredName(name), coordinated, CacheUsage.COORDINATED));
+        name,
+        getOrOpen(
+            protection.renames().configuredName(name), coordinatedCaches, CacheUsage.COORDINATED));
   }
 
   /** Works like {@link #cache}, but ignores {@code adopt}, since a cache-aside is always opt-in. */
-  public @Nullable AdoptedCache aside(String name) {
-    return route.hasAddressChanged() ? null : withName(name, find(name, asides, CacheUsage.ASIDE));
+  public @Nullable AdoptedCache getOrOpenCacheAside(String name) {
+    return route.hasAddressChanged()
+        ? null
+        : withName(name, getOrOpen(name, cacheAsides, CacheUsage.ASIDE));
   }
 
   private static @Nullable AdoptedCache withName(String name, @Nullable AdoptedCache cache) {
@@ -183,7 +188,7 @@ public final class AdoptedStore {
         : new AdoptedCache(name, cache.engine(), cache.options());
   }
 
-  private @Nullable AdoptedCache find(
+  private @Nullable AdoptedCache getOrOpen(
       String name, Map<String, Optional<AdoptedCache>> opened, CacheUsage usage) {
     if (isClosed()) {
       return null;
@@ -234,7 +239,7 @@ public final class AdoptedStore {
               () -> LoadLimits.settingForOverload(reported.get()));
       cache
           .coordinator()
-          .configureUnseenDeleteNote(
+          .setUnseenDeleteAdvice(
               () -> CacheOptions.property(reported.get(), "confirm-loads=always"));
       if (hasPool) {
         cache.coordinator().reservePermits();

@@ -16,7 +16,7 @@ import org.springframework.data.redis.RedisSystemException;
 final class ClientFailures {
   private static final int MAX_DEPTH = 8;
 
-  private static final String NOT_SENT =
+  private static final String READ_NOT_SENT_MESSAGE =
       "The read was not sent: Paddock's circuit breaker is open after repeated Redis timeouts";
 
   private ClientFailures() {}
@@ -48,10 +48,10 @@ final class ClientFailures {
   static RuntimeException copyTimeout(Throwable timeout) {
     Throwable cause = Objects.requireNonNullElse(timeout.getCause(), timeout);
     if (timeout instanceof QueryTimeoutException) {
-      return new QueryTimeoutException(NOT_SENT, cause);
+      return new QueryTimeoutException(READ_NOT_SENT_MESSAGE, cause);
     }
     return timeout instanceof RedisSystemException
-        ? new RedisSystemException(NOT_SENT, cause)
-        : new RedisConnectionFailureException(NOT_SENT, cause);
+        ? new RedisSystemException(READ_NOT_SENT_MESSAGE, cause)
+        : new RedisConnectionFailureException(READ_NOT_SENT_MESSAGE, cause);
   }
 }

@@ -45,7 +45,7 @@ public final class GuardedRead {
   }
 
   public <T> T get(Supplier<T> command) {
-    RuntimeException rejection = rejection();
+    RuntimeException rejection = rejectIfCircuitOpen();
     if (rejection != null) {
       throw rejection;
     }
@@ -60,7 +60,7 @@ public final class GuardedRead {
   }
 
   public CompletableFuture<?> retrieve(Supplier<CompletableFuture<?>> command) {
-    RuntimeException rejection = rejection();
+    RuntimeException rejection = rejectIfCircuitOpen();
     if (rejection != null) {
       return CompletableFuture.failedFuture(rejection);
     }
@@ -81,8 +81,8 @@ public final class GuardedRead {
         });
   }
 
-  private @Nullable RuntimeException rejection() {
-    Throwable timeout = circuit == null ? null : circuit.openedBy();
+  private @Nullable RuntimeException rejectIfCircuitOpen() {
+    Throwable timeout = circuit == null ? null : circuit.lastTimeoutIfOpen();
     if (timeout == null
         || !(callerSurvivesFailure || requireNonNull(circuit).callersIgnoreReadErrors())) {
       return null;
@@ -94,7 +94,7 @@ public final class GuardedRead {
 
   private void onAnswer() {
     if (circuit != null) {
-      circuit.answered();
+      circuit.recordReply();
     }
   }
 
@@ -112,14 +112,14 @@ public final class GuardedRead {
     }
     onFailure.run();
     if (ClientFailures.isTimeout(failure)) {
-      circuit.timedOut(
+      circuit.recordTimeout(
           failure,
           () ->
               completedFuture(true)
                   .thenCompose(ignored -> route.probe(key, reactive))
                   .handle((value, error) -> error == null || !ClientFailures.isTimeout(error)));
     } else {
-      circuit.failed(failure);
+      circuit.recordFailure(failure);
     }
   }
 }

@@ -18,16 +18,16 @@ import org.springframework.data.redis.connection.ReturnType;
 /** Deletes keys and revokes their leases through a connection factory. Patterns need a subclass. */
 public class KeyDeleter extends RedisDeleter {
   public final FactoryRoute route;
-  private final boolean replays;
+  private final boolean isForReplay;
 
   public KeyDeleter(AdoptedStore store, FactoryRoute route) {
     this(store.route().server(), route, false);
   }
 
-  private KeyDeleter(Server server, FactoryRoute route, boolean replays) {
+  private KeyDeleter(Server server, FactoryRoute route, boolean isForReplay) {
     super(server);
     this.route = route;
-    this.replays = replays;
+    this.isForReplay = isForReplay;
   }
 
   @Override
@@ -52,7 +52,7 @@ public class KeyDeleter extends RedisDeleter {
 
   /** Returns whether a command may go to another shard than the application's own write. */
   protected final boolean isOffShard(byte[] key) {
-    return (isDirect() && !replays)
+    return (isDirect() && !isForReplay)
         ? route.server().mayBeOnOtherShard(key)
         : !route.server().isCrossSlotAtomic();
   }
@@ -80,7 +80,7 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     throw new UnsupportedOperationException("only single keys can be deleted");
   }
 

@@ -93,19 +93,19 @@ public final class ProtectionSwitch
   }
 
   private final Environment environment;
-  private final ConfiguredModes atStartup;
+  private final ConfiguredModes modesAtStartup;
   private final Renames renames;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Map<String, Switch> switched = new ConcurrentHashMap<>();
+  private final Map<String, Switch> switchByCache = new ConcurrentHashMap<>();
   private final Map<AdoptedStore, Map<String, Coordinator>> engines = new HashMap<>();
   private ConfiguredModes configured;
-  private @Nullable Switch allSwitched;
+  private @Nullable Switch switchForAllCaches;
   private long switchCount;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
-    this.atStartup = ConfiguredModes.of(properties);
-    this.configured = atStartup;
+    this.modesAtStartup = ConfiguredModes.of(properties);
+    this.configured = modesAtStartup;
     this.renames = new Renames(properties);
   }
 
@@ -142,10 +142,10 @@ public final class ProtectionSwitch
 
   private @Nullable Switch lastSwitch(List<String> names) {
     return names.stream()
-        .map(switched::get)
+        .map(switchByCache::get)
         .filter(Objects::nonNull)
         .max(Comparator.comparingLong(Switch::sequence))
-        .orElse(allSwitched);
+        .orElse(switchForAllCaches);
   }
 
   @Override
@@ -169,13 +169,13 @@ public final class ProtectionSwitch
       throw new IllegalArgumentException(
           "the name of a cache must not be empty or have control characters");
     }
-    change(
+    updateModes(
         () -> {
-          if (switched.size() >= MAX_NAMES && !switched.containsKey(cache)) {
+          if (switchByCache.size() >= MAX_NAMES && !switchByCache.containsKey(cache)) {
             throw new IllegalStateException(
                 MAX_NAMES + " caches have been switched by name. Switch all caches instead.");
           }
-          switched.put(cache, new Switch(mode, configured, ++switchCount));
+          switchByCache.put(cache, new Switch(mode, configured, ++switchCount));
           report("cache \"" + cache + "\"", mode);
         });
   }
@@ -183,20 +183,20 @@ public final class ProtectionSwitch
   @Override
   public void setAll(ProtectionMode mode) {
     requireNonNull(mode, "mode");
-    change(
+    updateModes(
         () -> {
-          switched.clear();
-          allSwitched = new Switch(mode, configured, ++switchCount);
+          switchByCache.clear();
+          switchForAllCaches = new Switch(mode, configured, ++switchCount);
           report("all caches", mode);
         });
   }
 
   @Override
   public void reset() {
-    change(
+    updateModes(
         () -> {
-          switched.clear();
-          allSwitched = null;
+          switchByCache.clear();
+          switchForAllCaches = null;
           log.info("Protection of all caches follows their properties again.");
         });
   }
@@ -204,7 +204,7 @@ public final class ProtectionSwitch
   @Override
   public void onApplicationEvent(ApplicationEvent event) {
     if (event.getClass().getName().equals(REFRESH_EVENT_CLASS)) {
-      change(this::refresh);
+      updateModes(this::refresh);
     }
   }
 
@@ -254,7 +254,7 @@ public final class ProtectionSwitch
 
   /** Returns whether a cache has been switched by name, and so needs an engine of its own. */
   public boolean isSwitched(String cache) {
-    return switched.containsKey(cache);
+    return switchByCache.containsKey(cache);
   }
 
   /** Makes an engine follow its cache's mode, until its store is closed. */
@@ -269,7 +269,7 @@ public final class ProtectionSwitch
     }
   }
 
-  private void change(Runnable change) {
+  private void updateModes(Runnable change) {
     lock.lock();
     try {
       change.run();
@@ -293,7 +293,7 @@ public final class ProtectionSwitch
       store.connect();
     }
     List<String> names = namesOf(cache);
-    boolean revokes = lastSwitch(names) != null || mode != atStartup.get(names);
+    boolean revokes = lastSwitch(names) != null || mode != modesAtStartup.get(names);
     engine.setBypass(
         mode == ProtectionMode.ON
             ? null

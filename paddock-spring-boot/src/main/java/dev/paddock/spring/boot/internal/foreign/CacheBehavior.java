@@ -29,7 +29,7 @@ final class CacheBehavior {
   private static final int SIGNAL_BYTES = 3 * Long.BYTES;
   private static final long ASSUME_LOCAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long LATE_READ_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long FAILING_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long ASSUME_FAILING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
   private final long processId = UUID.randomUUID().getLeastSignificantBits();
@@ -37,7 +37,7 @@ final class CacheBehavior {
   private final AtomicReference<byte[]> lastSignalWithoutValue = new AtomicReference<>(new byte[0]);
   private final AtomicInteger missingInARow = new AtomicInteger();
   private final AtomicBoolean warnedOfLocal = new AtomicBoolean();
-  private final AtomicBoolean warnedOfKey = new AtomicBoolean();
+  private final AtomicBoolean warnedOfKeyWithoutText = new AtomicBoolean();
   private volatile long localUntilNanos = System.nanoTime();
   private volatile boolean storesLate;
   private volatile long noLateReadsUntilNanos = System.nanoTime();
@@ -60,7 +60,7 @@ final class CacheBehavior {
         .array();
   }
 
-  static long millisOf(byte[] signal) {
+  static long loadEndMillis(byte[] signal) {
     return signal.length < SIGNAL_BYTES ? 0 : ByteBuffer.wrap(signal).getLong(2 * Long.BYTES);
   }
 
@@ -110,7 +110,7 @@ final class CacheBehavior {
   }
 
   void onFailedRead() {
-    failingUntilNanos = System.nanoTime() + FAILING_NANOS;
+    failingUntilNanos = System.nanoTime() + ASSUME_FAILING_NANOS;
   }
 
   boolean isFailing() {
@@ -118,7 +118,7 @@ final class CacheBehavior {
   }
 
   void onKeyWithoutText(Class<?> type) {
-    if (!warnedOfKey.getAndSet(true)) {
+    if (!warnedOfKeyWithoutText.getAndSet(true)) {
       log.warn(
           "Cache "
               + Logs.escaped(name)

@@ -38,20 +38,20 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * behind them. Their loads are coordinated through the application's connection factory.
  */
 public final class ForeignCaches {
-  private static final String SPRING = "org.springframework.cache.";
+  private static final String SPRING_CACHE_PACKAGE = "org.springframework.cache.";
 
   /** The classes that keep values in this process, or keep none themselves. */
   private static final Set<String> LOCAL_CLASSES =
       Set.of(
-          SPRING + "caffeine.CaffeineCache",
-          SPRING + "caffeine.CaffeineCacheManager",
-          SPRING + "concurrent.ConcurrentMapCacheManager",
-          SPRING + "support.CompositeCacheManager",
-          SPRING + "support.NoOpCache",
-          SPRING + "support.NoOpCacheManager",
-          SPRING + "support.SimpleCacheManager",
-          SPRING + "transaction.TransactionAwareCacheDecorator",
-          SPRING + "transaction.TransactionAwareCacheManagerProxy");
+          SPRING_CACHE_PACKAGE + "caffeine.CaffeineCache",
+          SPRING_CACHE_PACKAGE + "caffeine.CaffeineCacheManager",
+          SPRING_CACHE_PACKAGE + "concurrent.ConcurrentMapCacheManager",
+          SPRING_CACHE_PACKAGE + "support.CompositeCacheManager",
+          SPRING_CACHE_PACKAGE + "support.NoOpCache",
+          SPRING_CACHE_PACKAGE + "support.NoOpCacheManager",
+          SPRING_CACHE_PACKAGE + "support.SimpleCacheManager",
+          SPRING_CACHE_PACKAGE + "transaction.TransactionAwareCacheDecorator",
+          SPRING_CACHE_PACKAGE + "transaction.TransactionAwareCacheManagerProxy");
 
   private static final ThreadLocal<@Nullable Boolean> NOT_INTERCEPTED = new ThreadLocal<>();
 
@@ -149,7 +149,7 @@ public final class ForeignCaches {
     String configured = adoption.names().configuredName(name);
     Kind kind = isRequested(configured) ? kind(cache) : Kind.OTHER;
     Shared common = kind == Kind.OTHER ? null : shared(redis);
-    AdoptedCache adopted = common == null ? null : common.store.coordinated(name);
+    AdoptedCache adopted = common == null ? null : common.store.getOrOpenCoordinated(name);
     return common == null || adopted == null
         ? null
         : new ForeignCache(common, cache, adopted, kind == Kind.TRANSACTION_AWARE);

@@ -48,7 +48,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   private final long missMillis = System.currentTimeMillis();
   private final long missNanos = System.nanoTime();
-  private boolean signalled;
+  private boolean sawLoadEnd;
   private boolean loadsUnshared;
 
   ForeignEntry(ForeignCache foreign, Object key, byte[] engineKey, boolean sync) {
@@ -75,14 +75,14 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public boolean mayBeStored(Claim claim, Grant grant) {
-    if (reach == SharingScope.FLEET && grant.isDegraded()) {
+    if (sharingScope == SharingScope.FLEET && grant.isDegraded()) {
       foreign.suspectOutage();
       return false;
     }
     // No second read is needed if the lease was granted right after the miss, because any load that
     // ended in between would have left a marker in Redis.
-    return reach != SharingScope.FLEET
-        || signalled
+    return sharingScope != SharingScope.FLEET
+        || sawLoadEnd
         || claim.waiting().isDone()
         || System.nanoTime() - missNanos >= SIGNAL_TTL.toNanos() / 2;
   }
@@ -101,17 +101,19 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     Found<Object> found = readAgain();
     // Clocks that disagree cost at most one more wait or one more load.
     boolean outdated =
-        reach == SharingScope.FLEET && !signalled && CacheBehavior.millisOf(signal) <= missMillis;
-    signalled = true;
+        sharingScope == SharingScope.FLEET
+            && !sawLoadEnd
+            && CacheBehavior.loadEndMillis(signal) <= missMillis;
+    sawLoadEnd = true;
     if (found == null && foreign.behavior().mayStoreLate(outdated)) {
-      found = awaitLatePut(outdated ? missMillis - CacheBehavior.millisOf(signal) : 0);
+      found = awaitLatePut(outdated ? missMillis - CacheBehavior.loadEndMillis(signal) : 0);
     }
     if (found == null && outdated) {
       return null;
     }
     boolean remote = foreign.behavior().onSignal(signal, found != null);
-    loadsUnshared = !remote || reach == SharingScope.PROCESS;
-    reach = loadsUnshared ? SharingScope.CALLER : SharingScope.PROCESS;
+    loadsUnshared = !remote || sharingScope == SharingScope.PROCESS;
+    sharingScope = loadsUnshared ? SharingScope.CALLER : SharingScope.PROCESS;
     return found;
   }
 
@@ -139,7 +141,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   }
 
   @Override
-  public CompletableFuture<Grant.Fill> announce(Grant grant) {
+  public CompletableFuture<Grant.Fill> notifyWaiters(Grant grant) {
     return grant.fill(foreign.behavior().newSignal(), SIGNAL_TTL);
   }
 

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // The probe's callback handles its failure.
 final class LeaseRevoker extends KeyDeleter {
   private static final Log log = Logs.of(ForeignCaches.class);
-  private static final KeyRange PROBE = new KeyRange(KeyRange.SIGNAL + "probe", false);
-  private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final KeyRange PROBE = new KeyRange(KeyRange.SIGNAL_PREFIX + "probe", false);
+  private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String timeoutAdvice;
   private final AtomicBoolean probing = new AtomicBoolean();
@@ -53,7 +53,7 @@ final class LeaseRevoker extends KeyDeleter {
     outageSuspected = true;
     long now = System.nanoTime();
     if (now - nextWarningNanos >= 0) {
-      nextWarningNanos = now + WARNING_NANOS;
+      nextWarningNanos = now + WARNING_INTERVAL_NANOS;
       log.warn(
           "Redis failed or did not answer in time. Until it answers, caches with coordinate=true"
               + " work without stampede protection, and calls fail if a cache's own reads do."
@@ -69,7 +69,7 @@ final class LeaseRevoker extends KeyDeleter {
           .whenComplete(
               (answer, failure) -> {
                 outageSuspected = failure != null;
-                nextProbeNanos = System.nanoTime() + (failure == null ? 0 : PROBE_NANOS);
+                nextProbeNanos = System.nanoTime() + (failure == null ? 0 : PROBE_INTERVAL_NANOS);
                 probing.set(false);
               });
     }
@@ -80,7 +80,9 @@ final class LeaseRevoker extends KeyDeleter {
     return false;
   }
 
-  /** Revokes only {@link KeyRange#SIGNAL} leases, because coordinated caches take no others. */
+  /**
+   * Revokes only {@link KeyRange#SIGNAL_PREFIX} leases, because coordinated caches take no others.
+   */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     return isReachable()
@@ -101,7 +103,7 @@ final class LeaseRevoker extends KeyDeleter {
 
   /** Lists keys only with SCAN. KEYS would block a Redis that the application may never scan. */
   @Override
-  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     return FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});
   }
 }

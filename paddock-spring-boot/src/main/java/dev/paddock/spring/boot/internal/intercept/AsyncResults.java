@@ -44,26 +44,26 @@ final class AsyncResults {
 
   private final CacheOperationInvoker invoker;
   private final Method method;
-  private final Function<ContextView, MethodLoad> loads;
+  private final Function<ContextView, MethodLoad> loadFactory;
 
   /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
   private final boolean outlivesTransaction;
 
   /** The method's publisher, shared by all subscribers because an invocation proceeds once. */
-  private final Supplier<Object> source;
+  private final Supplier<Object> methodPublisher;
 
   AsyncResults(
       CacheOperationInvoker invoker,
       Method method,
       boolean outlivesTransaction,
-      Function<ContextView, MethodLoad> loads) {
+      Function<ContextView, MethodLoad> loadFactory) {
     this.invoker = invoker;
     this.method = method;
     this.outlivesTransaction = outlivesTransaction;
-    this.loads = loads;
+    this.loadFactory = loadFactory;
     SingletonSupplier<CompletableFuture<Object>> once =
         SingletonSupplier.of(() -> CompletableFuture.supplyAsync(this::invoke, Runnable::run));
-    this.source = () -> once.obtain().join();
+    this.methodPublisher = () -> once.obtain().join();
   }
 
   private Object invoke() {
@@ -72,7 +72,7 @@ final class AsyncResults {
 
   @SuppressWarnings("unchecked")
   CompletableFuture<?> future() {
-    MethodLoad load = loads.apply(Context.empty());
+    MethodLoad load = loadFactory.apply(Context.empty());
     return withCancellation(
         load, load.retrieve(innermost -> (CompletableFuture<@Nullable Object>) invoke()));
   }
@@ -89,14 +89,14 @@ final class AsyncResults {
             ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()));
     return adapter.fromPublisher(
         adapter.isMultiValue()
-            ? flux(() -> Flux.from(adapter.toPublisher(source.get())), refresh)
-            : mono(() -> Mono.from(adapter.toPublisher(source.get()))));
+            ? flux(() -> Flux.from(adapter.toPublisher(methodPublisher.get())), refresh)
+            : mono(() -> Mono.from(adapter.toPublisher(methodPublisher.get()))));
   }
 
   private Mono<Object> mono(Supplier<Mono<?>> body) {
     return Mono.deferContextual(
         subscriber -> {
-          MethodLoad load = loads.apply(subscriber);
+          MethodLoad load = loadFactory.apply(subscriber);
           return Mono.fromFuture(
               withCancellation(
                   load,

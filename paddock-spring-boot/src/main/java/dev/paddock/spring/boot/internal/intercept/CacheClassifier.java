@@ -30,24 +30,25 @@ import org.springframework.util.ClassUtils;
 /**
  * Decides whether and how a cache or a cacheable method is protected, without creating the cache.
  */
-record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
+record CacheClassifier(
+    PaddockProperties properties, Adoption adoption, ForeignCaches foreignCaches) {
   /** Classifies the cache that a manager or resolver will return for a name. */
   Verdict classifyByName(@Nullable Object source, String name) {
     CacheGraph graph = new CacheGraph(source);
-    Verdict verdict = beforeFirstCall(source, graph, name);
+    Verdict verdict = classifyBeforeFirstCall(source, graph, name);
     boolean onlyLocal =
         graph.all(CacheManager.class).findAny().isPresent()
             && !graph.isIncomplete()
             && ForeignCaches.isLocal(graph);
     return verdict.equals(Verdict.UNKNOWN)
             && !onlyLocal
-            && foreign.isRequested(name)
+            && foreignCaches.isRequested(name)
             && new AdoptedOptions(name, properties).isAdopted()
         ? Verdict.ADOPTED_OR_COORDINATED
         : verdict;
   }
 
-  private Verdict beforeFirstCall(@Nullable Object source, CacheGraph graph, String name) {
+  private Verdict classifyBeforeFirstCall(@Nullable Object source, CacheGraph graph, String name) {
     if (source == null
         || ((source instanceof CacheResolver || graph.isIncomplete()) && !reachesRedis(graph))) {
       return Verdict.UNKNOWN;
@@ -59,7 +60,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
     List<Cache> existing =
         graph.all(Cache.class).filter(each -> name.equals(each.getName())).toList();
     if (existing.isEmpty()) {
-      return graph.all(CacheManager.class).anyMatch(CacheClassifier::createsOtherCaches)
+      return graph.all(CacheManager.class).anyMatch(CacheClassifier::mayCreateNonRedisCaches)
           ? Verdict.UNKNOWN
           : classify(source, graph, name);
     }
@@ -85,7 +86,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
   Verdict classifyMethod(Verdict cache, @Nullable Object source, Method method) {
     ResultKind kind = ResultKind.of(method);
     if (cache.equals(Verdict.COORDINATED)) {
-      return kind == ResultKind.BLOCKING ? cache : Verdict.NOT_BLOCKING;
+      return kind == ResultKind.BLOCKING ? cache : Verdict.ASYNC_ON_COORDINATED_CACHE;
     }
     if (cache.equals(Verdict.ADOPTED_OR_COORDINATED)) {
       return kind == ResultKind.BLOCKING ? cache : Verdict.UNKNOWN;
@@ -118,7 +119,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
     }
     boolean mayBeShared = !ForeignCaches.isLocal(graph);
     if (mayBeShared
-        && foreign.isRequested(name)
+        && foreignCaches.isRequested(name)
         && graph.writerFields().stream()
             .noneMatch(each -> AdoptedWriter.isAdopted(each.writer()))) {
       return Verdict.COORDINATED;
@@ -144,7 +145,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
     // These verdicts need no warning, because the failure was logged when it happened.
     for (CacheGraph.WriterField field : graph.writerFields()) {
       if (AdoptedWriter.isAdopted(field.writer())) {
-        return name.isEmpty() || AdoptedWriter.protects(field.writer(), name)
+        return name.isEmpty() || AdoptedWriter.handlesCache(field.writer(), name)
             ? Verdict.ADOPTED
             : Verdict.unprotected("cache " + name + " could not be opened", false);
       }
@@ -157,7 +158,7 @@ record CacheClassifier(PaddockProperties properties, Adoption adoption, ForeignC
   }
 
   /** Guesses that a non-Redis manager creates caches on demand if it has none yet. */
-  private static boolean createsOtherCaches(CacheManager manager) {
+  private static boolean mayCreateNonRedisCaches(CacheManager manager) {
     return !(manager instanceof NoOpCacheManager)
         && !reachesRedis(new CacheGraph(manager))
         && manager.getCacheNames().isEmpty();

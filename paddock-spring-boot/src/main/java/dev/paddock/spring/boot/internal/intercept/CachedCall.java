@@ -54,7 +54,7 @@ import org.springframework.util.ObjectUtils;
  * miss.
  */
 public final class CachedCall implements CacheOperationInvoker, Caller.Source {
-  private record Read(Operation operation, Cache cache, Object key, WriterRead observed) {}
+  private record Read(Operation operation, Cache cache, Object key, WriterRead writerRead) {}
 
   private record Refresh(Read read, EarlyRefreshHit hit) {}
 
@@ -62,20 +62,20 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private final CacheOperationInvoker invoker;
   private final Method method;
   private final @Nullable Object[] args;
-  private final @Nullable OpenLoad parent = OpenLoad.current();
+  private final @Nullable OpenLoad enclosingLoad = OpenLoad.current();
   private final List<Operation> operations = new ArrayList<>(1);
   private final List<Read> reads = new ArrayList<>(1);
   private final List<MethodLoad.Target> targets = new ArrayList<>();
 
-  private final ObservedLoad observed = new ObservedLoad();
-  private @Nullable Operation current;
+  private final ObservedLoad observedLoad = new ObservedLoad();
+  private @Nullable Operation currentOperation;
   private @Nullable Caller caller;
   private @Nullable CallerContext context;
   private boolean hasNativeCache;
-  private volatile @Nullable CommitRevocations earlyEvictions;
+  private volatile @Nullable CommitRevocations evictionsBeforeInvocation;
   private volatile @Nullable Refresh refresh;
   private volatile boolean takenOver;
-  private volatile @Nullable Object observation;
+  private volatile @Nullable Object observerState;
   private volatile @Nullable TooManyLoadsException loadLimitRejection;
 
   CachedCall(
@@ -95,21 +95,22 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   /** Runs an eviction, and records its keys to revoke their leases again after the method. */
   void evictBeforeInvocation(Runnable eviction) {
-    CommitRevocations early = requireNonNullElseGet(earlyEvictions, CommitRevocations::new);
+    CommitRevocations early =
+        requireNonNullElseGet(evictionsBeforeInvocation, CommitRevocations::new);
     early.collect(eviction);
-    earlyEvictions = early;
+    evictionsBeforeInvocation = early;
   }
 
   /** Runs the method. Each stack frame added here reduces how deeply the method can recurse. */
   private @Nullable Object run() {
-    CommitRevocations early = earlyEvictions;
+    CommitRevocations early = evictionsBeforeInvocation;
     CacheOperationInvoker body =
         early == null || early.isEmpty()
             ? invoker
             : () -> new EvictingMethod(method, early).invoke(invoker);
     Runnable leave = CURRENT.enter(null);
     try {
-      return observed.isEmpty() ? body.invoke() : observed.run(body, ResultKind.of(method));
+      return observedLoad.isEmpty() ? body.invoke() : observedLoad.run(body, ResultKind.of(method));
     } finally {
       leave.run();
     }
@@ -133,12 +134,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /** Returns the state that the {@link CallObserver} has attached to this call. */
-  public @Nullable Object observation() {
-    return observation;
+  public @Nullable Object observerState() {
+    return observerState;
   }
 
-  public void observation(Object state) {
-    observation = state;
+  public void observerState(Object state) {
+    observerState = state;
   }
 
   public Method method() {
@@ -166,12 +167,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /** Makes an operation current, and returns true if Paddock, not Spring, does its read and put. */
-  boolean takesOver(Operation operation, @Nullable Object result) {
-    current = operation;
+  boolean tryTakeOver(Operation operation, @Nullable Object result) {
+    currentOperation = operation;
     if (operation.isSync() && isProtected()) {
       Cache cache = operation.caches().iterator().next();
       if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
-        addNative(cache, engine, operation.key(result));
+        addNativeTarget(cache, engine, operation.key(result));
         return true;
       }
     }
@@ -184,7 +185,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         return false;
       }
     }
-    return (interceptor.protection().protectsAll() || requireNonNull(current).isSync())
+    return (interceptor.protection().protectsAll() || requireNonNull(currentOperation).isSync())
         && ResultKind.of(method) != ResultKind.UNSUPPORTED;
   }
 
@@ -195,16 +196,16 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (refresh != null) {
       return null;
     }
-    Operation operation = requireNonNull(current);
+    Operation operation = requireNonNull(currentOperation);
     if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
-      addNative(cache, engine, key);
+      addNativeTarget(cache, engine, key);
       // Skip the lookup where possible. The load reads the key itself, which also lets it serve and
       // refresh a stale value.
       return async || (operations.size() == 1 && operation.caches().size() == 1)
           ? null
           : lookup.get();
     }
-    ForeignCache foreign = interceptor.protection().foreign().find(cache);
+    ForeignCache foreign = interceptor.protection().foreignCaches().find(cache);
     if (foreign != null) {
       if (async || ResultKind.of(method) != ResultKind.BLOCKING) {
         return lookup.get();
@@ -229,13 +230,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   <T extends @Nullable Object> T getOrLoadUnprotected(
       Cache cache, Object key, Supplier<T> getOrLoad) {
     WriterRead atWriter = new WriterRead(cache, key);
-    reads.add(new Read(requireNonNull(current), cache, key, atWriter));
+    reads.add(new Read(requireNonNull(currentOperation), cache, key, atWriter));
     return atWriter.observe(getOrLoad);
   }
 
   /** Returns whether a lookup has reached an adopted cache that is in OFF or OBSERVE mode. */
   private boolean isBypassed() {
-    return reads.stream().anyMatch(read -> read.observed.isBypassed());
+    return reads.stream().anyMatch(read -> read.writerRead.isBypassed());
   }
 
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
@@ -244,16 +245,17 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return (T)
         (async
             ? ((CompletableFuture<?>) found)
-                .<@Nullable Object>thenApply(hit -> isDue(read, hit, inTransaction) ? null : hit)
-            : isDue(read, found, inTransaction) ? null : found);
+                .<@Nullable Object>thenApply(
+                    hit -> planRefreshIfDue(read, hit, inTransaction) ? null : hit)
+            : planRefreshIfDue(read, found, inTransaction) ? null : found);
   }
 
-  private boolean isDue(Read read, @Nullable Object hit, boolean inTransaction) {
+  private boolean planRefreshIfDue(Read read, @Nullable Object hit, boolean inTransaction) {
     if (hit == null) {
       return false;
     }
     Object value = hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit;
-    WriterRead.Reply reply = read.observed.reply();
+    WriterRead.Reply reply = read.writerRead.reply();
     if (reply == null || !EarlyRefreshHit.isDue(reply, method, inTransaction)) {
       return false;
     }
@@ -264,13 +266,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return true;
   }
 
-  private void addAdopted() {
+  private void addAdoptedTargets() {
     Refresh due = refresh;
     if (due == null) {
-      reads.forEach(read -> addAdopted(read, null));
+      reads.forEach(read -> addAdoptedTargets(read, null));
     } else {
       targets.clear();
-      addAdopted(due.read, due.hit);
+      addAdoptedTargets(due.read, due.hit);
     }
   }
 
@@ -285,7 +287,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       if (bypass != null) {
         // Read the cache directly, so that observe mode sees a failure before the error handler
         // swallows it.
-        return observed.<Cache.ValueWrapper>lookUp(bypass, () -> cache.get(key));
+        return observedLoad.<Cache.ValueWrapper>lookUp(bypass, () -> cache.get(key));
       }
       Cache.ValueWrapper hit = foreign.read(key);
       if (hit != null) {
@@ -297,7 +299,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       entry = bypass == null ? foreign.loadLimitOnlyEntry() : null;
     }
     if (entry != null) {
-      targets.add(new MethodLoad.Target(requireNonNull(current), cache, key, entry));
+      targets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
       reportMiss(null);
     }
     return null;
@@ -311,7 +313,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> ownGet) {
     Bypass bypass = foreign.bypass();
     if (bypass != null) {
-      return observed.getOrLoad(bypass, ownGet);
+      return observedLoad.getOrLoad(bypass, ownGet);
     }
     if (foreign.isFailing()) {
       return ownGet.get();
@@ -334,14 +336,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     reportMiss(null);
     try {
       return (T)
-          new SharedLoad(entry, caller(), parent, value -> true, value -> {})
+          new SharedLoad(entry, caller(), enclosingLoad, value -> true, value -> {})
               .get(load -> ownGet.get());
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
     }
   }
 
-  private void addNative(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
+  private void addNativeTarget(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
     NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
     if (ResultKind.of(method) != ResultKind.BLOCKING) {
       entry.prepareAsync();
@@ -350,17 +352,17 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       captureContext();
     }
     hasNativeCache = true;
-    targets.add(new MethodLoad.Target(requireNonNull(current), cache, key, entry));
+    targets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
   }
 
   /**
    * Adds an adopted cache to the targets of the load. If a custom writer's lookup has failed, only
    * the load limit applies.
    */
-  private void addAdopted(Read read, @Nullable EarlyRefreshHit due) {
-    WriterRead.Reply miss = read.observed.reply();
+  private void addAdoptedTargets(Read read, @Nullable EarlyRefreshHit due) {
+    WriterRead.Reply miss = read.writerRead.reply();
     if (miss == null) {
-      var limited = read.observed.limitedEngine();
+      var limited = read.writerRead.engineWithLoadLimit();
       if (limited != null) {
         targets.add(
             new MethodLoad.Target(
@@ -379,14 +381,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
             context()
                 .<Cache.@Nullable ValueWrapper>call(
                     () ->
-                        read.observed
+                        read.writerRead
                             .replaying(bytes)
                             .<Cache.@Nullable ValueWrapper>observe(() -> read.cache.get(read.key)));
     boolean defersPut = read.cache instanceof TransactionAwareCacheDecorator;
     if (!miss.writerKey().writer().isDirect()) {
       // Another thread would read a custom writer's values without the caller's context.
       if (ResultKind.of(method) == ResultKind.BLOCKING) {
-        addClaimed(read, new CustomWriterEntry(miss, defersPut, decoder));
+        addTarget(read, new CustomWriterEntry(miss, defersPut, decoder));
       }
       return;
     }
@@ -401,13 +403,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                     .getErrorHandler()
                     .handleCachePutError(error, read.cache, read.key, null),
             due);
-    if (!read.observed.onClientThread()) {
+    if (!read.writerRead.onClientThread()) {
       entry.preferThisThread();
     }
-    addClaimed(read, entry);
+    addTarget(read, entry);
   }
 
-  private void addClaimed(Read read, ClaimedEntry entry) {
+  private void addTarget(Read read, ClaimedEntry entry) {
     if (entry.storesAtCommit() && DeferredWrites.contains(read.cache, read.key)) {
       entry.markChangedAtCommit();
     }
@@ -416,7 +418,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   @Override
   public @Nullable Object invoke() {
-    reads.forEach(read -> observed.add(read.observed.observation()));
+    reads.forEach(read -> observedLoad.add(read.writerRead.observation()));
     if (takenOver) {
       TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {
@@ -426,7 +428,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       }
       return run();
     }
-    addAdopted();
+    addAdoptedTargets();
     if (!reads.isEmpty() && !hasNativeCache) {
       reportMiss();
     }
@@ -447,9 +449,9 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
             method,
             hasNativeCache,
             subscriber ->
-                load(
+                newMethodLoad(
                     asking.forSubscriber(subscriber),
-                    subscriber.getOrDefault(OpenLoad.class, parent)));
+                    subscriber.getOrDefault(OpenLoad.class, enclosingLoad)));
     return kind == ResultKind.FUTURE
         ? results.future()
         : kind == ResultKind.SUSPENDING ? results.suspending() : results.publisher(refresh != null);
@@ -459,7 +461,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     Read first = reads.get(0);
     boolean failed =
         reads.stream()
-            .anyMatch(read -> read.observed.reachedWriter() && read.observed.reply() == null);
+            .anyMatch(read -> read.writerRead.reachedWriter() && read.writerRead.reply() == null);
     if (!failed) {
       reportMiss(targets.isEmpty() ? first.cache : null);
     }
@@ -479,7 +481,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
    * Reports the unprotected miss of a {@code sync} method, unless its cache is normally protected.
    * In that case an outage may be the cause.
    */
-  void reportIfUnadopted(Cache cache) {
+  void reportMissIfUnadopted(Cache cache) {
     interceptor
         .protection()
         .summary()
@@ -487,7 +489,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   boolean missedInRedis() {
-    return reads.stream().anyMatch(read -> read.observed.reply() != null);
+    return reads.stream().anyMatch(read -> read.writerRead.reply() != null);
   }
 
   private boolean skipsProtection() {
@@ -507,14 +509,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       }
     }
     Object result = run();
-    load(caller(), parent).storeWithoutLease(ObjectUtils.unwrapOptional(result));
+    newMethodLoad(caller(), enclosingLoad).storeWithoutLease(ObjectUtils.unwrapOptional(result));
     return result;
   }
 
   private @Nullable Object loadBlocking() {
     AtomicReference<@Nullable Object> returned = new AtomicReference<>();
     Object value =
-        load(caller(), parent)
+        newMethodLoad(caller(), enclosingLoad)
             .get(
                 () -> {
                   Object result = run();
@@ -537,8 +539,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   CompletableFuture<@Nullable Object> loadSynchronized(
       Supplier<CompletableFuture<@Nullable Object>> loader) {
     takenOver = true;
-    addAdopted();
-    MethodLoad load = load(caller(), parent);
+    addAdoptedTargets();
+    MethodLoad load = newMethodLoad(caller(), enclosingLoad);
     return AsyncResults.withOriginalFailure(
         load,
         load.retrieve(innermost -> loader.get())
@@ -551,7 +553,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                 }));
   }
 
-  private MethodLoad load(Caller asking, @Nullable OpenLoad enclosing) {
+  private MethodLoad newMethodLoad(Caller asking, @Nullable OpenLoad enclosing) {
     return new MethodLoad(interceptor, operations, targets, asking, enclosing, context());
   }
 }

@@ -15,5 +15,5 @@ public interface CallObserver {
   @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
 
   /** Runs the put of a {@code CachePut} method. */
-  void update(CachedCall call, Cache cache, Object key, Runnable put);
+  void runCachePut(CachedCall call, Cache cache, Object key, Runnable put);
 }

@@ -33,7 +33,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
 
   private @Nullable ForeignCaches cachesIfStarted() {
     if (caches == null && beans.containsSingleton(Protection.BEAN_NAME)) {
-      caches = beans.getBean(Protection.BEAN_NAME, Protection.class).foreign();
+      caches = beans.getBean(Protection.BEAN_NAME, Protection.class).foreignCaches();
     }
     ForeignCaches known = caches;
     return known != null && known.isOn() ? known : null;
@@ -41,12 +41,12 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    return bean instanceof CacheManager manager && isRequested()
+    return bean instanceof CacheManager manager && isCoordinationRequested()
         ? proxies.proxyIfNeeded(manager)
         : bean;
   }
 
-  private boolean isRequested() {
+  private boolean isCoordinationRequested() {
     return ForeignCaches.enablingProperty(properties()) != null;
   }
 

@@ -15,10 +15,10 @@ import org.springframework.cache.Cache;
  * Spring makes them on the cache directly. On every version, it also marks the caches of a {@code
  * CachePut} operation, so that the interceptor recognizes its puts.
  *
- * @param updating the call whose {@code CachePut} operation has this cache, if any
+ * @param cachePutCall the call whose {@code CachePut} operation has this cache, if any
  */
 record HookedCache(
-    Cache target, ProtectingCacheInterceptor interceptor, @Nullable CachedCall updating)
+    Cache target, ProtectingCacheInterceptor interceptor, @Nullable CachedCall cachePutCall)
     implements Cache {
   static Cache unwrap(Cache cache) {
     return cache instanceof HookedCache hooked ? hooked.target : cache;

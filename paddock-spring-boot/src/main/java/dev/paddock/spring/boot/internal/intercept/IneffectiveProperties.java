@@ -49,7 +49,7 @@ final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
   private static final String CONFIRM_LOADS = "confirm-loads";
-  private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
+  private static final Set<String> ON_OFF_PROPERTIES = Set.of("adopt", "coordinate", "enabled");
 
   /** The properties that matter only on a method's first cache, where its callers read and wait. */
   private static final Set<String> FIRST_CACHE_PROPERTIES =
@@ -62,9 +62,9 @@ final class IneffectiveProperties {
           CONFIRM_LOADS);
 
   private static final String MAX_CONCURRENT_LOADS = "max-concurrent-loads";
-  private static final String NO_CACHE =
+  private static final String UNKNOWN_CACHE_MESSAGE =
       " names no cache that is known at startup; it applies only if one is created later";
-  private static final String USE_LOAD_LIMIT =
+  private static final String LOAD_LIMIT_ADVICE =
       "it applies only to Paddock's own cache manager. To limit other loads, define"
           + " paddock.load-limits.<name>.permits and set paddock.defaults.load-limit=<name>";
 
@@ -97,7 +97,7 @@ final class IneffectiveProperties {
           verdicts.getOrDefault(name, cacheAsideNames.contains(name) ? Verdict.ADOPTED : null);
       check(own, verdict, false);
       checkRefresh(name, own, verdicts.get(name));
-      checkOrder(own, readFirst.getOrDefault(name, name));
+      checkFirstCacheProperties(own, readFirst.getOrDefault(name, name));
       findings.addAll(new AdoptedOptions(name, properties).conflicts());
     }
     for (String name : properties.getCaches().keySet()) {
@@ -106,12 +106,12 @@ final class IneffectiveProperties {
       if (!known.contains(name)
           && NamedSettings.variables(name, properties).stream()
               .noneMatch(each -> each.cache().equals(name))) {
-        checkUnknown(name, known);
+        checkUnknownCacheName(name, known);
       }
     }
     for (Variable variable : NamedSettings.variables(properties)) {
       if (known.stream().noneMatch(name -> normalize(name).equals(variable.cache()))) {
-        findings.add(variable.name() + NO_CACHE);
+        findings.add(variable.name() + UNKNOWN_CACHE_MESSAGE);
       }
     }
     if (!findings.isEmpty()) {
@@ -155,11 +155,11 @@ final class IneffectiveProperties {
             || verdict.equals(Verdict.ADOPTED_OR_COORDINATED);
     Predicate<String> notAboutLoads =
         name ->
-            !SWITCHES.contains(name)
+            !ON_OFF_PROPERTIES.contains(name)
                 && !name.equals("protection")
                 && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
     if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
-      addFindings(settings, MAX_CONCURRENT_LOADS::equals, USE_LOAD_LIMIT);
+      addFindings(settings, MAX_CONCURRENT_LOADS::equals, LOAD_LIMIT_ADVICE);
       addFindings(
           settings,
           notAboutLoads.and(
@@ -184,7 +184,7 @@ final class IneffectiveProperties {
           Set.of("adopt", "protection", CONFIRM_LOADS)::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
-      addFindings(settings, name -> !SWITCHES.contains(name), verdict.reason());
+      addFindings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());
     }
   }
 
@@ -197,14 +197,14 @@ final class IneffectiveProperties {
                     each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
     String idle = " has no effect on adopted caches, coordinated caches and cache-aside: ";
     if (others && properties.getMaxConcurrentLoads() != null) {
-      findings.add("paddock." + MAX_CONCURRENT_LOADS + idle + USE_LOAD_LIMIT);
+      findings.add("paddock." + MAX_CONCURRENT_LOADS + idle + LOAD_LIMIT_ADVICE);
     }
     if (others && properties.getMaxQueuedLoads() != null) {
       findings.add("paddock.max-queued-loads" + idle + "set paddock.defaults.max-queued-loads");
     }
   }
 
-  private void checkOrder(List<Setting> own, String first) {
+  private void checkFirstCacheProperties(List<Setting> own, String first) {
     List<Setting> ofFirst = perCacheSettings(first);
     for (Setting setting : own) {
       if (FIRST_CACHE_PROPERTIES.contains(setting.property)
@@ -242,7 +242,7 @@ final class IneffectiveProperties {
     }
   }
 
-  private void checkUnknown(String name, Set<String> known) {
+  private void checkUnknownCacheName(String name, Set<String> known) {
     String all = CacheOptions.property(name, "*");
     for (String cache : known) {
       if (normalize(cache).equals(normalize(name))) {
@@ -251,13 +251,13 @@ final class IneffectiveProperties {
                 + " has no effect on the cache \""
                 + cache
                 + "\": write "
-                + CacheOptions.bracketed(cache)
+                + CacheOptions.bracketedPrefix(cache)
                 + ".*");
         return;
       }
     }
     if (known.stream().noneMatch(cache -> isTenantVariant(name, cache))) {
-      findings.add(all + NO_CACHE);
+      findings.add(all + UNKNOWN_CACHE_MESSAGE);
     }
   }
 

@@ -102,7 +102,7 @@ final class MethodLoad {
   @Nullable Object get(Supplier<@Nullable Object> method) {
     Object value = get(0, parent, method);
     if (wasAnyFillRefused().join()) {
-      forOtherCaches(value, interceptor::evict);
+      forUnprotectedCaches(value, interceptor::evict);
     }
     if (!methodRan && fillLocalCaches(value)) {
       Target shared = targets.get(0);
@@ -125,7 +125,7 @@ final class MethodLoad {
       return onResult(caller.trace().load(tracedName(), method::get));
     }
     try {
-      return load(targets.get(index), outer)
+      return addSharedLoad(targets.get(index), outer)
           .get(load -> context.<@Nullable Object>call(() -> get(index + 1, load, method)));
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
@@ -135,7 +135,7 @@ final class MethodLoad {
   /** Stores the result of a call that is nested too deeply to be protected. */
   void storeWithoutLease(@Nullable Object value) {
     onResult(value);
-    targets.forEach(target -> load(target, parent).storeWithoutLease(value));
+    targets.forEach(target -> addSharedLoad(target, parent).storeWithoutLease(value));
   }
 
   private String tracedName() {
@@ -145,7 +145,8 @@ final class MethodLoad {
   CompletableFuture<@Nullable Object> retrieve(
       SharedLoad.Method<CompletableFuture<@Nullable Object>> method) {
     return retrieve(0, parent, method)
-        .thenCompose(value -> methodRan ? undoIfRefused(value) : afterWaiting(value));
+        .thenCompose(
+            value -> methodRan ? evictIfFillRefused(value) : fillLocalCachesAfterWait(value));
   }
 
   private CompletableFuture<@Nullable Object> retrieve(
@@ -159,11 +160,11 @@ final class MethodLoad {
               : caller.trace().loadAsync(tracedName(), () -> method.apply(outer));
       return result.thenApply(this::onResult);
     }
-    return load(targets.get(index), outer)
+    return addSharedLoad(targets.get(index), outer)
         .retrieve(load -> context.call(() -> retrieve(index + 1, load, method)), cancelled);
   }
 
-  private SharedLoad load(Target target, @Nullable OpenLoad outer) {
+  private SharedLoad addSharedLoad(Target target, @Nullable OpenLoad outer) {
     SharedLoad load =
         new SharedLoad(
             target.entry,
@@ -177,12 +178,13 @@ final class MethodLoad {
 
   private @Nullable Object onResult(@Nullable Object value) {
     methodRan = true;
-    storingOperations = operations.stream().filter(operation -> operation.stores(value)).toList();
-    forOtherCaches(value, (cache, key) -> interceptor.put(cache, key, value));
+    storingOperations =
+        operations.stream().filter(operation -> operation.shouldStore(value)).toList();
+    forUnprotectedCaches(value, (cache, key) -> interceptor.put(cache, key, value));
     return value;
   }
 
-  private CompletableFuture<@Nullable Object> afterWaiting(@Nullable Object value) {
+  private CompletableFuture<@Nullable Object> fillLocalCachesAfterWait(@Nullable Object value) {
     // Asynchronous methods read Paddock's own caches through the load, so this may be a plain hit.
     if (targets.stream().anyMatch(target -> target.entry instanceof NativeEntry)
         || !fillLocalCaches(value)) {
@@ -211,7 +213,7 @@ final class MethodLoad {
     storingOperations =
         operations.stream()
             .filter(operation -> operation.isCacheable() && !localCaches(operation).isEmpty())
-            .filter(operation -> operation.stores(value))
+            .filter(operation -> operation.shouldStore(value))
             .toList();
     forLocalCaches(value, (cache, key) -> interceptor.put(cache, key, value));
     return !storingOperations.isEmpty();
@@ -236,17 +238,17 @@ final class MethodLoad {
   }
 
   private List<Cache> localCaches(Operation operation) {
-    return otherCaches(operation).stream()
+    return unprotectedCaches(operation).stream()
         .filter(cache -> !ForeignCaches.reachesRedis(cache))
         .toList();
   }
 
-  private CompletableFuture<@Nullable Object> undoIfRefused(@Nullable Object value) {
+  private CompletableFuture<@Nullable Object> evictIfFillRefused(@Nullable Object value) {
     return wasAnyFillRefused()
         .thenApply(
             refused -> {
               if (refused) {
-                forOtherCaches(value, interceptor::evict);
+                forUnprotectedCaches(value, interceptor::evict);
               }
               return value;
             });
@@ -258,10 +260,10 @@ final class MethodLoad {
    */
   private CompletableFuture<Boolean> wasAnyFillRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);
-    if (storingOperations.stream().anyMatch(operation -> !otherCaches(operation).isEmpty())) {
+    if (storingOperations.stream().anyMatch(operation -> !unprotectedCaches(operation).isEmpty())) {
       for (SharedLoad load : loads) {
         OpenLoad own = load.grantedLoad();
-        CompletableFuture<Grant.Fill> filled = own == null ? null : own.filled();
+        CompletableFuture<Grant.Fill> filled = own == null ? null : own.fillResult();
         if (own != null && filled != null) {
           any =
               any.thenCombineAsync(
@@ -274,13 +276,13 @@ final class MethodLoad {
     return any;
   }
 
-  private void forOtherCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
+  private void forUnprotectedCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
     for (Operation operation : storingOperations) {
-      otherCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
+      unprotectedCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
     }
   }
 
-  private List<Cache> otherCaches(Operation operation) {
+  private List<Cache> unprotectedCaches(Operation operation) {
     if (targets.stream().anyMatch(target -> target.entry.isRefresh())) {
       // A refresh starts from a hit, and Spring does not write to other caches after a hit.
       return List.of();

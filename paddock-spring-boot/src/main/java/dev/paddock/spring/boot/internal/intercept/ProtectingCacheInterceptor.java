@@ -58,7 +58,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     setBeanFactory(beans);
   }
 
-  public void observe(CallObserver calls) {
+  public void setObserver(CallObserver calls) {
     observer = calls;
   }
 
@@ -100,12 +100,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     // Resolve coordinated caches without their proxies: this interceptor revokes the leases for its
     // writes itself.
     Operation context =
-        protection().foreign().isOn()
+        protection().foreignCaches().isOn()
             ? ForeignCaches.withoutInterception(
                 () -> new Operation(metadata, args, target, currentCall()))
             : new Operation(metadata, args, target, currentCall());
     for (Cache cache : context.caches()) {
-      protection().prepare(cache, operation, method, targetClass);
+      protection().prepareCache(cache, operation, method, targetClass);
     }
     protection().adoption().names().recordRenames(operation.getCacheNames(), context.caches());
     context.call.add(context);
@@ -127,7 +127,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     CachedCall call = currentCall();
     OpenLoad outer = OpenLoad.current();
     Callable<T> loader = withTracing(method);
-    ForeignCache foreign = protection().foreign().find(cache);
+    ForeignCache foreign = protection().foreignCaches().find(cache);
     if (foreign != null) {
       return foreign.skipsProtection()
           ? super.doGet(cache, key, method)
@@ -141,7 +141,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     WriterRead observed = new WriterRead(cache, key);
     return observed.<@Nullable T>observe(
         () ->
-            getOrRefuse(
+            runSyncLookup(
                 cache,
                 key,
                 observed,
@@ -157,9 +157,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                   } else if (observed.reply() != null) {
                     call.reportMiss(cache);
                   } else {
-                    call.reportIfUnadopted(cache);
+                    call.reportMissIfUnadopted(cache);
                   }
-                  var limited = observed.limitedEngine();
+                  var limited = observed.engineWithLoadLimit();
                   return OpenLoad.current() == outer && limited != null
                       ? UnsharedEntry.<@Nullable T>call(limited, () -> callUnchecked(loader))
                       : loader.call();
@@ -168,8 +168,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   private static boolean isProtecting(Cache cache) {
     return Protection.nativeCache(cache) instanceof RedisCacheWriter writer
-        && AdoptedWriter.protects(writer, cache.getName())
-        && !AdoptedWriter.bypasses(writer, cache.getName());
+        && AdoptedWriter.handlesCache(writer, cache.getName())
+        && !AdoptedWriter.bypassesProtection(writer, cache.getName());
   }
 
   /**
@@ -177,7 +177,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
    * caller gets that exception instead of an earlier read failure. If a waiter cannot deserialize
    * the shared value, it runs its own method, whatever the error handler says.
    */
-  private <T> @Nullable T getOrRefuse(
+  private <T> @Nullable T runSyncLookup(
       Cache cache, Object key, WriterRead observed, Callable<T> loader) {
     List<PaddockException> refusal = new ArrayList<>(1);
     AtomicBoolean ran = new AtomicBoolean();
@@ -223,14 +223,14 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @SuppressWarnings("unchecked")
   <T> @Nullable T getThenLoad(Cache cache, Object key, Callable<T> loader) {
     CachedCall call = currentCall();
-    ForeignCache foreign = protection().foreign().find(cache);
+    ForeignCache foreign = protection().foreignCaches().find(cache);
     if (foreign != null) {
       Callable<T> method = withTracing(loader);
       return foreign.skipsProtection()
           ? cache.get(key, loader)
           : call.getOrLoad(foreign, key, () -> cache.get(key, method));
     }
-    if (AdoptedWriter.bypasses(Protection.nativeCache(cache), cache.getName())) {
+    if (AdoptedWriter.bypassesProtection(Protection.nativeCache(cache), cache.getName())) {
       return call.<@Nullable T>getOrLoadUnprotected(cache, key, () -> cache.get(key, loader));
     }
     if (AdoptedWriter.isAdopted(Protection.nativeCache(cache))) {
@@ -284,9 +284,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @Override
   protected void doPut(Cache given, Object key, @Nullable Object value) {
     Cache cache = HookedCache.unwrap(given);
-    CachedCall call = given instanceof HookedCache hooked ? hooked.updating() : null;
+    CachedCall call = given instanceof HookedCache hooked ? hooked.cachePutCall() : null;
     if (call == null) {
-      ForeignCache foreign = protection().foreign().find(cache);
+      ForeignCache foreign = protection().foreignCaches().find(cache);
       if (foreign != null && isBlockingCall()) {
         foreign.checkBeforeFill(key);
       }
@@ -304,7 +304,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     if (calls == null) {
       update.run();
     } else {
-      calls.update(call, cache, key, update);
+      calls.runCachePut(call, cache, key, update);
     }
   }
 
@@ -338,7 +338,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
    * Adopted caches and Paddock's own do that themselves.
    */
   private void revokeAndWrite(Cache cache, @Nullable Object key, Runnable write) {
-    ForeignCache foreign = protection().foreign().find(cache);
+    ForeignCache foreign = protection().foreignCaches().find(cache);
     if (foreign == null) {
       write.run();
     } else {
@@ -377,11 +377,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
         && writer.supportsAsyncRetrieve())) {
       return own.apply(
           () -> {
-            call.reportIfUnadopted(cache);
+            call.reportMissIfUnadopted(cache);
             return loader.get();
           });
     }
-    if (AdoptedWriter.bypasses(writer, cache.getName()) && !AdoptedWriter.hasOutbox(writer)) {
+    if (AdoptedWriter.bypassesProtection(writer, cache.getName())
+        && !AdoptedWriter.hasOutbox(writer)) {
       return call.getOrLoadUnprotected(cache, key, () -> own.apply(loader));
     }
     CompletableFuture<?> lookup = doRetrieve(cache, key);
@@ -412,14 +413,14 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   /** The evaluation context of one caching annotation in one call. */
   public final class Operation extends CacheOperationContext {
     private final CachedCall call;
-    private final Supplier<Operation> copies;
+    private final Supplier<Operation> copyFactory;
     private @Nullable Object generatedKey;
 
     private Operation(
         CacheOperationMetadata metadata, @Nullable Object[] args, Object target, CachedCall call) {
       super(metadata, args, target);
       this.call = call;
-      this.copies = () -> new Operation(metadata, args, target, call);
+      this.copyFactory = () -> new Operation(metadata, args, target, call);
     }
 
     /**
@@ -433,7 +434,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
     /** Returns a fresh context for early evaluation, since Spring caches the key and condition. */
     public Operation copy() {
-      return copies.get();
+      return copyFactory.get();
     }
 
     /** Evaluates the condition, but returns false to make Spring skip work that Paddock does. */
@@ -442,7 +443,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       if (!isCacheable()) {
         return super.isConditionPassing(result);
       }
-      return super.isConditionPassing(result) && !call.takesOver(this, result);
+      return super.isConditionPassing(result) && !call.tryTakeOver(this, result);
     }
 
     public boolean isCacheable() {
@@ -459,7 +460,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
           && (put.getCondition().contains("#result") || super.isConditionPassing(null));
     }
 
-    boolean stores(@Nullable Object value) {
+    boolean shouldStore(@Nullable Object value) {
       return isCacheable() && super.isConditionPassing(value) && super.canPutToCache(value);
     }
 

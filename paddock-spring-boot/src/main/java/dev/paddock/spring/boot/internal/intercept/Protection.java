@@ -54,12 +54,12 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final Adoption adoption;
-  private final ForeignCaches foreign;
+  private final ForeignCaches foreignCaches;
   private final ProtectionSummary summary;
   private final ListenerBeans<?> listeners;
   private final Supplier<?> customizers;
   private final Supplier<Optional<TaskDecorator>> decorator;
-  private final Set<Declaration> declared = ConcurrentHashMap.newKeySet();
+  private final Set<Declaration> declaredValueTypes = ConcurrentHashMap.newKeySet();
   private volatile Supplier<CallTrace> traces = () -> CallTrace.NONE;
 
   public Protection(
@@ -71,8 +71,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     this.beans = beans;
     this.properties = properties;
     this.adoption = adoption;
-    this.foreign = new ForeignCaches(properties, adoption, () -> SpringKeys.INSTANCE);
-    this.summary = new ProtectionSummary(beans, properties, adoption, foreign);
+    this.foreignCaches = new ForeignCaches(properties, adoption, () -> SpringKeys.INSTANCE);
+    this.summary = new ProtectionSummary(beans, properties, adoption, foreignCaches);
     this.listeners = listeners;
     this.customizers = customizers;
     this.decorator =
@@ -119,7 +119,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                       new SyncCacheOperationSource(
                           requireNonNull(custom.getCacheOperationSource()))));
     }
-    foreign.start(beans);
+    foreignCaches.start(beans);
     var unusedDecorator = decorator.get();
     traces = CallTrace.source(beans);
     summary.start(aspects);
@@ -151,8 +151,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     return adoption;
   }
 
-  ForeignCaches foreign() {
-    return foreign;
+  ForeignCaches foreignCaches() {
+    return foreignCaches;
   }
 
   public ProtectionSummary summary() {
@@ -176,7 +176,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
    * Prepares a cache that may have been unknown at startup. It adopts an application's cache, or
    * declares the method's value type to one of Paddock's own.
    */
-  void prepare(Cache cache, CacheOperation operation, Method method, Class<?> target) {
+  void prepareCache(Cache cache, CacheOperation operation, Method method, Class<?> target) {
     Object backend = nativeCache(cache);
     if (!(backend instanceof dev.paddock.Cache)) {
       if (!AdoptedWriter.isAdopted(backend)) {
@@ -185,7 +185,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     } else if (!(operation instanceof CacheEvictOperation)
         && !operation.getCacheNames().contains(cache.getName())) {
       Declaration declaration = new Declaration(cache.getName(), method, target);
-      if (!declared.contains(declaration)) {
+      if (!declaredValueTypes.contains(declaration)) {
         Type type = CacheMethods.valueType(method, target);
         if (type != null) {
           Beans.existing(beans, CacheMethods.class)
@@ -195,7 +195,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                           .types(cache.getName())
                           .declare(type, ClassUtils.getQualifiedMethodName(method, target)));
         }
-        declared.add(declaration);
+        declaredValueTypes.add(declaration);
       }
     }
   }

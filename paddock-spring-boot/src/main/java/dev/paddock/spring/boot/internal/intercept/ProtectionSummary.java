@@ -59,7 +59,7 @@ public final class ProtectionSummary {
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final Adoption adoption;
-  private final ForeignCaches foreign;
+  private final ForeignCaches foreignCaches;
   private final Map<String, Verdict> caches = new ConcurrentSkipListMap<>();
   private final CacheClassifier classifier;
   private final Set<String> annotatedNames = new HashSet<>();
@@ -68,10 +68,10 @@ public final class ProtectionSummary {
    * Maps each cache to a protected cache that methods read before it, or to itself if some method
    * reads no protected cache before it.
    */
-  private final Map<String, String> readFirst = new HashMap<>();
+  private final Map<String, String> firstProtectedCacheByName = new HashMap<>();
 
-  private final Set<String> warned = ConcurrentHashMap.newKeySet();
-  private final Map<String, Verdict> methods = new ConcurrentSkipListMap<>();
+  private final Set<String> warnedReasons = ConcurrentHashMap.newKeySet();
+  private final Map<String, Verdict> verdictByMethod = new ConcurrentSkipListMap<>();
   private final Map<String, Set<String>> cachesOfMethods = new ConcurrentHashMap<>();
   private final Map<MethodClassKey, Boolean> methodsWithMiss = new ConcurrentHashMap<>();
 
@@ -79,12 +79,12 @@ public final class ProtectionSummary {
       ConfigurableListableBeanFactory beans,
       PaddockProperties properties,
       Adoption adoption,
-      ForeignCaches foreign) {
+      ForeignCaches foreignCaches) {
     this.beans = beans;
     this.properties = properties;
     this.adoption = adoption;
-    this.foreign = foreign;
-    this.classifier = new CacheClassifier(properties, adoption, foreign);
+    this.foreignCaches = foreignCaches;
+    this.classifier = new CacheClassifier(properties, adoption, foreignCaches);
   }
 
   void start(List<CacheAspectSupport> all) {
@@ -112,16 +112,17 @@ public final class ProtectionSummary {
         inspectLazy(name, aspects);
       }
     }
-    new IneffectiveProperties(beans, properties).report(annotatedNames, caches, readFirst);
-    if (!methods.isEmpty()) {
+    new IneffectiveProperties(beans, properties)
+        .report(annotatedNames, caches, firstProtectedCacheByName);
+    if (!verdictByMethod.isEmpty()) {
       logSummary();
     }
   }
 
   private void logSummary() {
-    List<String> watched = methods.keySet().stream().filter(this::isObserved).toList();
+    List<String> watched = verdictByMethod.keySet().stream().filter(this::isObserved).toList();
     int protects = protectedMethods().size();
-    String ofAll = " of " + methods.size() + " cacheable methods";
+    String ofAll = " of " + verdictByMethod.size() + " cacheable methods";
     StringBuilder text = new StringBuilder("Paddock ");
     if (watched.isEmpty()) {
       text.append("protects " + protects + ofAll + ".");
@@ -141,7 +142,7 @@ public final class ProtectionSummary {
     if (!Capabilities.WRITER_ACCEPTS_LOADER) {
       text.append("\n  not protected before Spring Boot 3.4: Cache.get(key, Callable)");
     }
-    if (methods.values().stream().anyMatch(Verdict::warn)) {
+    if (verdictByMethod.values().stream().anyMatch(Verdict::warn)) {
       log.warn(text);
     } else {
       log.info(text);
@@ -163,7 +164,7 @@ public final class ProtectionSummary {
 
   /** Returns whether a method has a cache in observe mode, and none that is known to protect it. */
   private boolean isObserved(String method) {
-    Verdict verdict = requireNonNull(methods.get(method));
+    Verdict verdict = requireNonNull(verdictByMethod.get(method));
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     return cachesOf(method).stream().anyMatch(cache -> modes.get(cache) == ProtectionMode.OBSERVE)
         && (verdict.isProtected()
@@ -228,7 +229,7 @@ public final class ProtectionSummary {
           cachesOfMethods
               .computeIfAbsent(name(method, target), absent -> new ConcurrentSkipListSet<>())
               .addAll(operation.getCacheNames());
-          methods.merge(
+          verdictByMethod.merge(
               name(method, target),
               obstacle == null ? verdict : obstacle,
               Verdict::ifUnprotectedUse);
@@ -298,15 +299,15 @@ public final class ProtectionSummary {
     String first = null;
     for (String cache : operation.getCacheNames()) {
       if (source instanceof CacheManager manager) {
-        foreign.onDeclared(cache, manager);
+        foreignCaches.onDeclared(cache, manager);
       }
       Verdict verdict = classifier.classifyByName(source, cache);
       caches.merge(cache, verdict, Verdict::ifUnprotectedUse);
       if (first == null) {
-        readFirst.put(cache, cache);
+        firstProtectedCacheByName.put(cache, cache);
         first = verdict.isProtected() ? cache : null;
       } else {
-        readFirst.putIfAbsent(cache, first);
+        firstProtectedCacheByName.putIfAbsent(cache, first);
       }
       verdict = classifier.classifyMethod(verdict, source, method);
       best = best == null ? verdict : best.ifUnprotectedUse(verdict);
@@ -331,8 +332,10 @@ public final class ProtectionSummary {
       verdict = Verdict.UNSUPPORTED_CALL;
     }
     String name = name(method, AopProxyUtils.ultimateTargetClass(target));
-    Verdict before = methods.put(name, verdict);
-    if (verdict.warn() && (before == null || !before.warn()) && warned.add(verdict.reason())) {
+    Verdict before = verdictByMethod.put(name, verdict);
+    if (verdict.warn()
+        && (before == null || !before.warn())
+        && warnedReasons.add(verdict.reason())) {
       log.warn(name + " is not protected: " + verdict.reason());
     }
   }
@@ -360,12 +363,14 @@ public final class ProtectionSummary {
 
   private List<String> protectedMethods() {
     Set<String> unprotected = unprotectedMethods().keySet();
-    return methods.keySet().stream().filter(method -> !unprotected.contains(method)).toList();
+    return verdictByMethod.keySet().stream()
+        .filter(method -> !unprotected.contains(method))
+        .toList();
   }
 
   private Map<String, String> unprotectedMethods() {
     Map<String, String> reasons = new TreeMap<>();
-    methods.forEach(
+    verdictByMethod.forEach(
         (method, verdict) -> {
           String reason = verdict.isProtected() ? whySwitchedOff(method) : verdict.reason();
           if (reason != null) {
@@ -417,7 +422,7 @@ public final class ProtectionSummary {
         .forEach(
             store ->
                 store.caches().forEach(cache -> modes.put(cache.name(), Verdict.ADOPTED.mode())));
-    foreign.names().forEach(cache -> modes.put(cache, Verdict.COORDINATED.mode()));
+    foreignCaches.names().forEach(cache -> modes.put(cache, Verdict.COORDINATED.mode()));
     return new TreeMap<>(
         Map.of(
             "caches",

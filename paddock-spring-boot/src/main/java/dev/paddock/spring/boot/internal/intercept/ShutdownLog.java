@@ -23,7 +23,7 @@ import org.springframework.context.SmartLifecycle;
  * <p>As a post-processor, it is created before the engines and destroyed after them.
  */
 public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcessor, DisposableBean {
-  private final Logger engine = Logger.getLogger("dev.paddock");
+  private final Logger engineLogger = Logger.getLogger("dev.paddock");
   private final Handler relay = new Relay();
   private volatile boolean running;
 
@@ -58,7 +58,7 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
   @Override
   public void start() {
     running = true;
-    engine.removeHandler(relay);
+    engineLogger.removeHandler(relay);
   }
 
   @Override
@@ -70,13 +70,13 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
   public void stop() {
     running = false;
     // The application, or another context, may have a handler here already.
-    if (engine.getHandlers().length == 0) {
-      engine.addHandler(relay);
+    if (engineLogger.getHandlers().length == 0) {
+      engineLogger.addHandler(relay);
     }
   }
 
   @Override
   public void destroy() {
-    engine.removeHandler(relay);
+    engineLogger.removeHandler(relay);
   }
 }

@@ -30,12 +30,12 @@ public final class ShutdownReplay implements SmartLifecycle {
    * How long Redis must be silent before shutdown gives up on it, even with a shorter command
    * timeout.
    */
-  private static final Duration MIN_SILENCE = Duration.ofSeconds(1);
+  private static final Duration MIN_REPLY_TIMEOUT = Duration.ofSeconds(1);
 
   private final ConfigurableListableBeanFactory beans;
 
   /** The time limit for retrying writes, applied to the usual and then to a second connection. */
-  private final Duration limit;
+  private final Duration stepTimeout;
 
   private volatile boolean running;
 
@@ -43,8 +43,8 @@ public final class ShutdownReplay implements SmartLifecycle {
     this(beans, Duration.ofSeconds(2));
   }
 
-  public ShutdownReplay(ConfigurableListableBeanFactory beans, Duration limit) {
-    this.limit = limit;
+  public ShutdownReplay(ConfigurableListableBeanFactory beans, Duration stepTimeout) {
+    this.stepTimeout = stepTimeout;
     this.beans = beans;
   }
 
@@ -84,16 +84,17 @@ public final class ShutdownReplay implements SmartLifecycle {
             .toArray(CompletableFuture[]::new);
     CompletableFuture<?> usual =
         CompletableFuture.allOf(CompletableFuture.allOf(replays), CompletableFuture.allOf(loads));
-    Workers.awaitQuietly(usual, limit);
+    Workers.awaitQuietly(usual, stepTimeout);
 
     // After an outage, the application's client may wait half a minute before it reconnects.
     List<Runnable> closers = new ArrayList<>();
     CompletableFuture<?>[] spares =
         Protection.adoptedStores(beans)
-            .map(store -> StoreWriters.of(store).finishOnSpare(closers::add))
+            .map(store -> StoreWriters.of(store).resendOnSpareConnection(closers::add))
             .toArray(CompletableFuture[]::new);
     // A timeout needs no warning here, because each queue logs its unsent writes when it closes.
-    Workers.awaitQuietly(CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), limit);
+    Workers.awaitQuietly(
+        CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), stepTimeout);
     closers.forEach(Runnable::run);
     Protection.adoptedStores(beans).forEach(store -> store.route().abandonConnecting());
   }
@@ -112,7 +113,7 @@ public final class ShutdownReplay implements SmartLifecycle {
     // Also wait for background fills and releases, which would otherwise leave their leases behind.
     return route.whenDoneOrStalled(
         CompletableFuture.allOf(released, route.whenIdle()),
-        Collections.max(List.of(store.commandTimeout(), MIN_SILENCE)));
+        Collections.max(List.of(store.commandTimeout(), MIN_REPLY_TIMEOUT)));
   }
 
   /** Releases the leases of running loads, so that no other instance waits for this one. */

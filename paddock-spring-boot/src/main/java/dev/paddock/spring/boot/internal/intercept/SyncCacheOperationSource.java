@@ -25,7 +25,8 @@ import org.springframework.util.StringUtils;
  */
 final class SyncCacheOperationSource implements CacheOperationSource {
   private final CacheOperationSource source;
-  private final Map<MethodClassKey, Collection<CacheOperation>> known = new ConcurrentHashMap<>();
+  private final Map<MethodClassKey, Collection<CacheOperation>> syncOperationsByMethod =
+      new ConcurrentHashMap<>();
 
   SyncCacheOperationSource(CacheOperationSource source) {
     this.source = source;
@@ -43,7 +44,7 @@ final class SyncCacheOperationSource implements CacheOperationSource {
         && only.getCacheResolver().isEmpty()
         && RecordingCacheOperationSource.usesPaddockManager(only)
         && ResultKind.of(method) != ResultKind.UNSUPPORTED) {
-      return known.computeIfAbsent(
+      return syncOperationsByMethod.computeIfAbsent(
           new MethodClassKey(method, targetClass), key -> List.of(withSync(only)));
     }
     return operations;

@@ -15,7 +15,7 @@ record Verdict(String mode, String reason, boolean warn) {
   /** The first call will adopt the cache if possible, and coordinate it otherwise. */
   static final Verdict ADOPTED_OR_COORDINATED = new Verdict("adopted or coordinated", "", false);
 
-  static final Verdict NOT_BLOCKING =
+  static final Verdict ASYNC_ON_COORDINATED_CACHE =
       unprotected("its cache is coordinated only for blocking methods", true);
   static final Verdict UNKNOWN =
       unprotected(

@@ -32,7 +32,7 @@ public final class Caller {
   private final long startNanos = System.nanoTime();
 
   @SuppressWarnings("deprecation") // Its replacement needs Java 19.
-  private final long thread = Thread.currentThread().getId();
+  private final long threadId = Thread.currentThread().getId();
 
   private final boolean holdsConnection;
   private final boolean mayHaveWritten;
@@ -107,7 +107,7 @@ public final class Caller {
         System.nanoTime() - startNanos,
         false,
         // A read-write transaction may hold row locks.
-        () -> mayHaveWritten || ContendedLocks.areHeldBy(thread),
+        () -> mayHaveWritten || ContendedLocks.areHeldBy(threadId),
         mayHaveWritten,
         hasDeferredPuts,
         null);

@@ -28,7 +28,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private final dev.paddock.Cache<?, ?> engine;
   private final Object id;
   private final boolean hasMaxWait;
-  protected volatile SharingScope reach;
+  protected volatile SharingScope sharingScope;
 
   /** Whether this thread holds the key's lease from an earlier call in its transaction. */
   private boolean holdsLease;
@@ -39,11 +39,11 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private boolean changesAtCommit;
 
   protected ClaimedEntry(
-      dev.paddock.Cache<?, ?> engine, Object id, boolean hasMaxWait, SharingScope reach) {
+      dev.paddock.Cache<?, ?> engine, Object id, boolean hasMaxWait, SharingScope sharingScope) {
     this.engine = engine;
     this.id = id;
     this.hasMaxWait = hasMaxWait;
-    this.reach = reach;
+    this.sharingScope = sharingScope;
   }
 
   /** Identifies a store's key within this process, for annotations and cache-asides alike. */
@@ -52,7 +52,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   /** Returns the cached value that is being refreshed early, or null after a miss. */
-  protected @Nullable Hit<Object> hit() {
+  protected @Nullable Hit<Object> hitToRefresh() {
     return null;
   }
 
@@ -66,9 +66,9 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       @Nullable OpenLoad parent) {
     holdsLease = ExpectedPut.isStillOpen(id);
     boolean full = storesAtCommit() && ExpectedPut.isDeferredLimitReached();
-    putsWithoutLease = full && reach == SharingScope.FLEET;
-    reach = holdsLease || full ? SharingScope.CALLER : reach;
-    return new ClaimLoop<>(this, caller, parent, hit()).get(loader);
+    putsWithoutLease = full && sharingScope == SharingScope.FLEET;
+    sharingScope = holdsLease || full ? SharingScope.CALLER : sharingScope;
+    return new ClaimLoop<>(this, caller, parent, hitToRefresh()).get(loader);
   }
 
   @Override
@@ -77,7 +77,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
       CompletableFuture<?> cancelled) {
-    Hit<Object> hit = hit();
+    Hit<Object> hit = hitToRefresh();
     // A caller that holds a database connection, as in a reactive transaction, does not refresh
     // early.
     return hit != null && caller.get().holdsConnection()
@@ -96,7 +96,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     // If protection was switched off during the wait, put the value as plain Spring would.
     boolean plain =
         putsWithoutLease
-            || (reach == SharingScope.FLEET && Coordinator.of(engine).bypass() != null);
+            || (sharingScope == SharingScope.FLEET && Coordinator.of(engine).bypass() != null);
     return synchronousStore(plain ? Runnable::run : put -> {});
   }
 
@@ -148,8 +148,8 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   @Override
-  public final SharingScope reach() {
-    return reach;
+  public final SharingScope sharingScope() {
+    return sharingScope;
   }
 
   @Override

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /** Finds the threads that hold a monitor or lock for which another thread is waiting. */
 final class ContendedLocks {
   /** How long a snapshot of lock owners is reused, so that all waiters of a key share one. */
-  private static final long SNAPSHOT_NANOS = 100_000_000L;
+  private static final long SNAPSHOT_TTL_NANOS = 100_000_000L;
 
   private record Owners(Set<Long> threads, long untilNanos) {}
 
@@ -26,7 +26,7 @@ final class ContendedLocks {
   static boolean areHeldBy(long thread) {
     Owners known = owners;
     if (known.untilNanos - System.nanoTime() <= 0) {
-      known = new Owners(findOwners(), System.nanoTime() + SNAPSHOT_NANOS);
+      known = new Owners(findOwners(), System.nanoTime() + SNAPSHOT_TTL_NANOS);
       owners = known;
     }
     return known.threads.contains(thread);

@@ -32,7 +32,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /** A thread's deferred puts. They stay bound while their transaction is suspended. */
-  private record Deferred(Map<Object, ExpectedPut> byKey) {}
+  private record DeferredPuts(Map<Object, ExpectedPut> byKey) {}
 
   /** The put that this thread is making for a load. */
   private static final CallLocal<ExpectedPut> CURRENT = new CallLocal<>();
@@ -59,17 +59,19 @@ public final class ExpectedPut implements TransactionSynchronization {
     if (expected.reachedWriter || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
-    if (!TransactionSynchronizationManager.hasResource(Deferred.class)) {
-      TransactionSynchronizationManager.bindResource(Deferred.class, new Deferred(new HashMap<>()));
+    if (!TransactionSynchronizationManager.hasResource(DeferredPuts.class)) {
+      TransactionSynchronizationManager.bindResource(
+          DeferredPuts.class, new DeferredPuts(new HashMap<>()));
     }
-    ExpectedPut revoked = deferred().put(id, expected);
+    ExpectedPut revoked = deferredPuts().put(id, expected);
     expected.outdatedPuts = revoked == null ? 0 : revoked.outdatedPuts + 1;
     load.defer();
     TransactionSynchronizationManager.registerSynchronization(expected);
   }
 
-  private static Map<Object, ExpectedPut> deferred() {
-    return TransactionSynchronizationManager.getResource(Deferred.class) instanceof Deferred puts
+  private static Map<Object, ExpectedPut> deferredPuts() {
+    return TransactionSynchronizationManager.getResource(DeferredPuts.class)
+            instanceof DeferredPuts puts
         ? puts.byKey
         : Map.of();
   }
@@ -81,14 +83,14 @@ public final class ExpectedPut implements TransactionSynchronization {
   public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();
     ExpectedPut expected =
-        now != null && !now.reachedWriter && now.id.equals(id) ? now : deferred().get(id);
+        now != null && !now.reachedWriter && now.id.equals(id) ? now : deferredPuts().get(id);
     if (expected == null || WriteIntent.current() == WriteIntent.UPDATE) {
       return false;
     }
     if (expected.outdatedPuts > 0) {
       expected.outdatedPuts--;
     } else {
-      expected.forget();
+      expected.stopExpecting();
       expected.fill.store(value, timeToLive);
     }
     return true;
@@ -102,7 +104,7 @@ public final class ExpectedPut implements TransactionSynchronization {
    */
   public static List<Grant> ownGrants(Object store, Collection<KeyRange> ranges) {
     List<Grant> grants = OpenLoad.grants();
-    Map<Object, ExpectedPut> deferred = deferred();
+    Map<Object, ExpectedPut> deferred = deferredPuts();
     if (!deferred.isEmpty()) {
       Stream<@Nullable ExpectedPut> concerned =
           ranges.stream().anyMatch(KeyRange::isPattern)
@@ -122,12 +124,12 @@ public final class ExpectedPut implements TransactionSynchronization {
 
   /** Returns whether any value that this thread has loaded is waiting for a commit. */
   static boolean anyAwaitsCommit() {
-    return !deferred().isEmpty() || CacheTransaction.deferredFills() > 0;
+    return !deferredPuts().isEmpty() || CacheTransaction.deferredFills() > 0;
   }
 
   /** Returns whether this thread has reached the limit of loads that wait for a commit. */
   static boolean isDeferredLimitReached() {
-    return deferred().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
+    return deferredPuts().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
   }
 
   /**
@@ -135,7 +137,7 @@ public final class ExpectedPut implements TransactionSynchronization {
    * load that can no longer be stored.
    */
   static boolean isStillOpen(Object id) {
-    ExpectedPut expected = deferred().get(id);
+    ExpectedPut expected = deferredPuts().get(id);
     boolean open = expected != null && expected.load.grant().isStorable();
     if (expected != null && !open) {
       expected.load.grant().giveUp();
@@ -145,18 +147,18 @@ public final class ExpectedPut implements TransactionSynchronization {
 
   /** Runs a put whose value takes the place of the one that the transaction loaded earlier. */
   static void replaceValue(Object id, Runnable put) {
-    ExpectedPut expected = deferred().get(id);
+    ExpectedPut expected = deferredPuts().get(id);
     if (expected != null) {
       expected.outdatedPuts++;
       put.run();
     }
   }
 
-  private void forget() {
+  private void stopExpecting() {
     reachedWriter = true;
-    Map<Object, ExpectedPut> all = deferred();
+    Map<Object, ExpectedPut> all = deferredPuts();
     if (!all.isEmpty() && all.remove(id, this) && all.isEmpty()) {
-      TransactionSynchronizationManager.unbindResource(Deferred.class);
+      TransactionSynchronizationManager.unbindResource(DeferredPuts.class);
     }
   }
 
@@ -167,7 +169,7 @@ public final class ExpectedPut implements TransactionSynchronization {
 
   @Override
   public void afterCompletion(int status) {
-    forget();
+    stopExpecting();
     load.afterTransaction();
   }
 }

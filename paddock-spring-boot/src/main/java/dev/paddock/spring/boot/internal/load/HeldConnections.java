@@ -13,7 +13,7 @@ import org.springframework.util.ClassUtils;
 /** Detects whether the current thread is in a transaction or holds a database connection. */
 final class HeldConnections {
   /** The chain of getters that finds out whether an open-in-view session has a connection. */
-  private static final List<Method> SESSION_IS_CONNECTED = sessionIsConnected();
+  private static final List<Method> IS_CONNECTED_GETTERS = findIsConnectedGetters();
 
   private static final String JDBC_HOLDER = "org.springframework.jdbc.datasource.ConnectionHolder";
 
@@ -34,7 +34,7 @@ final class HeldConnections {
   private static boolean isConnectedSession(Object resource) {
     @Nullable Object found = resource;
     try {
-      for (Method step : SESSION_IS_CONNECTED) {
+      for (Method step : IS_CONNECTED_GETTERS) {
         // Skip a getter that does not apply: the session may have no proxy, or the resource may not
         // be a JPA session.
         found = step.getDeclaringClass().isInstance(found) ? step.invoke(found) : found;
@@ -46,7 +46,7 @@ final class HeldConnections {
   }
 
   /** Looks up the getters by reflection, because their signatures differ between versions. */
-  private static List<Method> sessionIsConnected() {
+  private static List<Method> findIsConnectedGetters() {
     try {
       return List.of(
           method("org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager"),

@@ -66,11 +66,11 @@ public final class SharedLoad {
           try {
             value = load.<@Nullable Object, RuntimeException>run(() -> method.apply(load));
           } catch (RuntimeException | Error e) {
-            end(load, store, null, true);
+            finishAndStore(load, store, null, true);
             throw e;
           }
           // A blocking put is complete when it returns.
-          end(load, store, value, false);
+          finishAndStore(load, store, value, false);
           return value;
         },
         this::claimant,
@@ -106,7 +106,7 @@ public final class SharedLoad {
     CompletableFuture<@Nullable Object> result =
         Workers.start(() -> load.run(() -> method.apply(load)));
     return result
-        .handle((value, failure) -> end(load, store, value, failure != null))
+        .handle((value, failure) -> finishAndStore(load, store, value, failure != null))
         .thenCompose(written -> written.thenCompose(done -> result));
   }
 
@@ -115,7 +115,7 @@ public final class SharedLoad {
     return entry.open(load);
   }
 
-  private CompletionStage<?> end(
+  private CompletionStage<?> finishAndStore(
       OpenLoad load, ProtectedEntry.Store store, @Nullable Object value, boolean failed) {
     load.markReturned();
     if (!failed && cacheable.test(value)) {

@@ -35,20 +35,20 @@ final class LeasedCall {
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   private final LeasedMethod method;
-  private final SharedLease shared;
+  private final SharedLease sharedLease;
   private final boolean nested;
   private final MethodInvocation invocation;
-  private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> leaseLost = new CompletableFuture<>();
 
   @SuppressWarnings("UnnecessaryLambda") // Removing the listener needs the same instance.
-  private final Runnable onLoss = () -> lost.complete(true);
+  private final Runnable onLoss = () -> leaseLost.complete(true);
 
   LeasedCall(
       LeasedMethod method, List<SharedLease> leases, boolean nested, MethodInvocation invocation) {
     this.method = method;
     this.leases = leases;
-    this.shared = leases.get(0);
-    this.lease = shared.lease;
+    this.sharedLease = leases.get(0);
+    this.lease = sharedLease.lease;
     this.nested = nested;
     this.invocation = invocation;
   }
@@ -78,8 +78,8 @@ final class LeasedCall {
 
   void stopOnLoss(Runnable stop) {
     if (method.options.isInterruptOnLoss()) {
-      var unused = lost.thenRun(stop);
-      shared.addLossListener(onLoss);
+      var unused = leaseLost.thenRun(stop);
+      sharedLease.addLossListener(onLoss);
     }
   }
 
@@ -93,8 +93,8 @@ final class LeasedCall {
   }
 
   private CompletableFuture<?> release(Duration hold) {
-    shared.removeLossListener(onLoss);
-    return shared.leave(hold).thenRun(() -> ended.complete(true));
+    sharedLease.removeLossListener(onLoss);
+    return sharedLease.leave(hold).thenRun(() -> ended.complete(true));
   }
 
   /** Runs the method, and releases its share of the lease once its result is complete. */
@@ -110,7 +110,7 @@ final class LeasedCall {
     if (result instanceof CompletionStage<?> stage) {
       released = releaseWhenDone(stage);
     } else if (result instanceof Future<?> future) {
-      released = releaseWhenPolledDone(future);
+      released = pollThenRelease(future);
     } else {
       release(Duration.ZERO).join();
       return result;
@@ -136,7 +136,7 @@ final class LeasedCall {
     return result;
   }
 
-  private CompletableFuture<@Nullable Object> releaseWhenPolledDone(Future<?> work) {
+  private CompletableFuture<@Nullable Object> pollThenRelease(Future<?> work) {
     stopOnLoss(() -> work.cancel(true));
     CompletableFuture<@Nullable Object> result =
         new CompletableFuture<>() {

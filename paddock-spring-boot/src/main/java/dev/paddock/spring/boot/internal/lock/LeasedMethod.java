@@ -30,7 +30,7 @@ public final class LeasedMethod {
   final Class<?> returnType;
   final boolean suspending;
   final boolean multiValued;
-  final @Nullable ReactiveAdapter publisher;
+  final @Nullable ReactiveAdapter reactiveAdapter;
   final LeaseOptions options;
   final JoinedTransactionWarning transactionWarning;
   private final Method method;
@@ -52,11 +52,11 @@ public final class LeasedMethod {
     returnType = method.getReturnType();
     suspending = KotlinDetector.isSuspendingFunction(method);
     failWhenHeld = leased.whenHeld() == Leased.WhenHeld.FAIL;
-    publisher =
+    reactiveAdapter =
         returnsStage() ? null : ReactiveAdapterRegistry.getSharedInstance().getAdapter(returnType);
     multiValued =
-        publisher != null
-            ? publisher.isMultiValue()
+        reactiveAdapter != null
+            ? reactiveAdapter.isMultiValue()
             : new MethodParameter(method, -1)
                 .getParameterType()
                 .getName()
@@ -64,9 +64,10 @@ public final class LeasedMethod {
     if (returnsStage() && !returnType.isAssignableFrom(CompletableFuture.class)) {
       throw new IllegalArgumentException("return a CompletableFuture or a CompletionStage");
     }
-    if (publisher != null && !returnType.isAssignableFrom(publisher.getReactiveType())) {
+    if (reactiveAdapter != null
+        && !returnType.isAssignableFrom(reactiveAdapter.getReactiveType())) {
       throw new IllegalArgumentException(
-          "return a " + publisher.getReactiveType().getName() + ", not a subtype");
+          "return a " + reactiveAdapter.getReactiveType().getName() + ", not a subtype");
     }
     if (returnType.isPrimitive() && returnType != void.class && !failWhenHeld) {
       throw new IllegalArgumentException(
@@ -130,7 +131,7 @@ public final class LeasedMethod {
     if (value.isNegative() || value.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(attribute + " must be between 0 and 1 day, is " + value);
     }
-    String warning = PropertyBinding.missingUnit(attribute, text, Duration.class);
+    String warning = PropertyBinding.missingUnitWarning(attribute, text, Duration.class);
     if (warning != null) {
       log.warn(describe(method) + warning);
     }
@@ -141,7 +142,7 @@ public final class LeasedMethod {
     return CompletionStage.class.isAssignableFrom(returnType);
   }
 
-  String name(Object target, @Nullable Object[] arguments) {
+  String lockName(Object target, @Nullable Object[] arguments) {
     try {
       return key == null ? baseName : baseName + ":" + key.evaluate(target, arguments);
     } catch (IllegalArgumentException e) {
@@ -150,7 +151,7 @@ public final class LeasedMethod {
   }
 
   /** Handles a taken lock: throws if {@code whenHeld} is FAIL, and otherwise logs the skip. */
-  void onHeld(String name) {
+  void failOrLogSkip(String name) {
     if (failWhenHeld) {
       throw timeoutException(name);
     }

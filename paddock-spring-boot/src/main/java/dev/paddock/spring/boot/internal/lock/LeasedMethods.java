@@ -70,7 +70,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
   }
 
   /** Looks up the lock while a leased bean is created, so that its calls need no bean lookup. */
-  void prepare() {
+  void resolveLockEagerly() {
     Beans.tryCreateEagerly(
         () -> {
           DefaultLock found = started ? null : defaultLock.get();
@@ -124,13 +124,13 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     Object target = Objects.requireNonNull(invocation.getThis(), "target");
     LeasedMethod method =
         find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
-    String name = method.name(target, invocation.getArguments());
+    String name = method.lockName(target, invocation.getArguments());
     Function<List<SharedLease>, LeasedRequest> requests =
         enclosing -> new LeasedRequest(method, name, invocation, lock(), enclosing, runningCalls);
-    if (method.suspending || method.publisher != null) {
+    if (method.suspending || method.reactiveAdapter != null) {
       return LeasedPublishers.invoke(method, requests);
     }
-    LeasedRequest request = requests.apply(LeasedScopes.held());
+    LeasedRequest request = requests.apply(LeasedScopes.heldLeases());
     return method.returnsStage() ? request.runAsync() : request.run();
   }
 }

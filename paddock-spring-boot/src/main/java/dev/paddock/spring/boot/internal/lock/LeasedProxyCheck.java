@@ -70,7 +70,7 @@ public final class LeasedProxyCheck
     if (!methods.isEmpty()) {
       methods.forEach(method -> rejectLifecycleCallback(bean, name, method));
       ((LeasedMethods) beans.getBean(LeasedMethods.ADVISOR_NAME, Advisor.class).getAdvice())
-          .prepare();
+          .resolveLockEagerly();
     }
     return bean;
   }

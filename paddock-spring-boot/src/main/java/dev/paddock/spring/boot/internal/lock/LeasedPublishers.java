@@ -29,18 +29,18 @@ final class LeasedPublishers {
   private LeasedPublishers() {}
 
   static Object invoke(LeasedMethod method, Function<List<SharedLease>, LeasedRequest> requests) {
-    List<SharedLease> heldAtCall = LeasedScopes.held();
+    List<SharedLease> heldAtCall = LeasedScopes.heldLeases();
     Flux<Object> work =
         Flux.deferContextual(
             context -> {
               List<SharedLease> enclosing = new ArrayList<>(heldAtCall);
-              enclosing.addAll(LeasedScopes.held());
+              enclosing.addAll(LeasedScopes.heldLeases());
               context
                   .<HeldLeases>getOrEmpty(HeldLeases.class)
                   .ifPresent(held -> enclosing.addAll(held.leases()));
               return subscribe(method, requests.apply(enclosing));
             });
-    ReactiveAdapter adapter = method.publisher;
+    ReactiveAdapter adapter = method.reactiveAdapter;
     // singleOrEmpty holds the value back until this call has released its share of the lease.
     Publisher<Object> result = method.multiValued ? work : work.singleOrEmpty();
     return adapter == null ? result : adapter.fromPublisher(result);
@@ -53,7 +53,7 @@ final class LeasedPublishers {
     }
     Optional<SharedLease> former = request.formerLease();
     if (former.isEmpty()) {
-      return acquire(method, request, () -> method.onHeld(request.name));
+      return acquire(method, request, () -> method.failOrLogSkip(request.name));
     }
     // The outer call has ended, so wait for its release. A nested call fails instead of skipping.
     Runnable fail =
@@ -103,8 +103,8 @@ final class LeasedPublishers {
       Object result = call.proceed();
       // Spring presents a suspending function as a Mono, or as a Flux if it returns a Flow.
       work =
-          method.publisher != null
-              ? Flux.from(method.publisher.toPublisher(result))
+          method.reactiveAdapter != null
+              ? Flux.from(method.reactiveAdapter.toPublisher(result))
               : Flux.from(
                   result instanceof Publisher<?> publisher ? publisher : Mono.justOrEmpty(result));
     } catch (Throwable e) {

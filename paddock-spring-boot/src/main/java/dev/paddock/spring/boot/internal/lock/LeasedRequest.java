@@ -23,28 +23,28 @@ final class LeasedRequest {
   private final LeasedMethod method;
   private final MethodInvocation invocation;
   private final LeaseLock lock;
-  private final List<SharedLease> enclosing;
-  private final Set<LeasedCall> running;
+  private final List<SharedLease> enclosingLeases;
+  private final Set<LeasedCall> runningCalls;
 
   /**
    * Creates a request without sending it.
    *
-   * @param enclosing the leases under which the caller runs
-   * @param running the set of calls in progress, which this call joins while it runs
+   * @param enclosingLeases the leases under which the caller runs
+   * @param runningCalls the set of calls in progress, which this call joins while it runs
    */
   LeasedRequest(
       LeasedMethod method,
       String name,
       MethodInvocation invocation,
       LeaseLock lock,
-      List<SharedLease> enclosing,
-      Set<LeasedCall> running) {
+      List<SharedLease> enclosingLeases,
+      Set<LeasedCall> runningCalls) {
     this.method = method;
     this.name = name;
     this.invocation = invocation;
     this.lock = lock;
-    this.enclosing = enclosing;
-    this.running = running;
+    this.enclosingLeases = enclosingLeases;
+    this.runningCalls = runningCalls;
   }
 
   /** Waits for the lease and runs the method, both on this thread. */
@@ -57,7 +57,7 @@ final class LeasedRequest {
     if (lease.isPresent()) {
       return begin(lease.get()).run();
     }
-    method.onHeld(name);
+    method.failOrLogSkip(name);
     Object nothing = method.returnType == Optional.class ? Optional.empty() : null;
     return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
@@ -88,7 +88,7 @@ final class LeasedRequest {
                   } else if (lease.isPresent()) {
                     return begin(lease.get()).runAsync();
                   } else {
-                    method.onHeld(name);
+                    method.failOrLogSkip(name);
                   }
                   return CompletableFuture.<@Nullable Object>completedFuture(null);
                 })
@@ -112,7 +112,7 @@ final class LeasedRequest {
    * @throws IllegalStateException if that lease was lost
    */
   @Nullable LeasedCall tryNest() {
-    for (SharedLease outer : enclosing) {
+    for (SharedLease outer : enclosingLeases) {
       if (outer.isFor(lock, name) && outer.tryNest(() -> method.leaseLostException(name))) {
         return begin(outer, true);
       }
@@ -122,7 +122,7 @@ final class LeasedRequest {
 
   /** Returns the caller's earlier lease on this lock, after {@link #tryNest} found it released. */
   Optional<SharedLease> formerLease() {
-    return enclosing.stream().filter(outer -> outer.isFor(lock, name)).findFirst();
+    return enclosingLeases.stream().filter(outer -> outer.isFor(lock, name)).findFirst();
   }
 
   LeasedCall begin(Lease acquired) {
@@ -130,9 +130,9 @@ final class LeasedRequest {
   }
 
   private LeasedCall begin(SharedLease own, boolean nested) {
-    List<SharedLease> leases = new ArrayList<>(1 + enclosing.size());
+    List<SharedLease> leases = new ArrayList<>(1 + enclosingLeases.size());
     leases.add(own);
-    for (SharedLease outer : enclosing) {
+    for (SharedLease outer : enclosingLeases) {
       if (outer.isInUse() && !leases.contains(outer)) {
         leases.add(outer);
       }
@@ -145,8 +145,8 @@ final class LeasedRequest {
             invocation instanceof ProxyMethodInvocation proxied
                 ? proxied.invocableClone()
                 : invocation);
-    running.add(call);
-    var unused = call.ended.thenRun(() -> running.remove(call));
+    runningCalls.add(call);
+    var unused = call.ended.thenRun(() -> runningCalls.remove(call));
     return call;
   }
 }

@@ -32,7 +32,7 @@ public final class LeasedScopes {
   }
 
   /** Returns the leases that a call on this thread may share. */
-  static List<SharedLease> held() {
+  static List<SharedLease> heldLeases() {
     List<SharedLease> held = new ArrayList<>(WorkScope.share(SharedLease.class, SharedLease::new));
     for (WeakReference<Scope> reference : SCOPES.get()) {
       Scope scope = reference.get();

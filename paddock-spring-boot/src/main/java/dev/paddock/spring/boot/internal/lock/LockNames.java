@@ -12,7 +12,7 @@ import java.util.HexFormat;
 /** Turns any lock name into a valid lease name. The mapping must be the same in every version. */
 public final class LockNames {
   private static final int MAX_LENGTH = 200;
-  private static final int READABLE_LENGTH = 100;
+  private static final int KEPT_PREFIX_LENGTH = 100;
 
   private LockNames() {}
 
@@ -22,7 +22,7 @@ public final class LockNames {
       return name;
     }
     StringBuilder shortened = new StringBuilder();
-    name.substring(0, Math.min(name.length(), READABLE_LENGTH))
+    name.substring(0, Math.min(name.length(), KEPT_PREFIX_LENGTH))
         .codePoints()
         .forEach(c -> shortened.appendCodePoint(isAllowed(c) ? c : '_'));
     return shortened.append('#').append(sha256(name)).toString();

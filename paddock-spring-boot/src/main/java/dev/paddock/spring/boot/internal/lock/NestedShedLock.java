@@ -14,11 +14,11 @@ import net.javacrumbs.shedlock.support.LockException;
 
 /** The lock of a ShedLock job whose caller already holds the lease, as through {@code @Leased}. */
 public final class NestedShedLock extends ExtensibleShedLock {
-  private final SharedLease shared;
+  private final SharedLease sharedLease;
 
-  private NestedShedLock(SharedLease shared, LockConfiguration configuration) {
+  private NestedShedLock(SharedLease sharedLease, LockConfiguration configuration) {
     super(configuration);
-    this.shared = shared;
+    this.sharedLease = sharedLease;
   }
 
   /**
@@ -29,7 +29,7 @@ public final class NestedShedLock extends ExtensibleShedLock {
    */
   public static Optional<SimpleLock> join(
       LeaseLock leases, String name, LockConfiguration configuration) {
-    for (SharedLease outer : LeasedScopes.held()) {
+    for (SharedLease outer : LeasedScopes.heldLeases()) {
       if (!outer.heldByShedLock
           && outer.isFor(leases, name)
           && outer.tryNest(
@@ -42,13 +42,14 @@ public final class NestedShedLock extends ExtensibleShedLock {
 
   @Override
   protected void doUnlock() {
-    shared.leave().join();
+    sharedLease.leave().join();
   }
 
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration next) {
     Duration time = TimedLease.leaseTime(next.getLockAtMostFor());
     return tryExtend(
-        () -> DirectCalls.extend(shared.lease, time).join(), new NestedShedLock(shared, next));
+        () -> DirectCalls.extend(sharedLease.lease, time).join(),
+        new NestedShedLock(sharedLease, next));
   }
 }

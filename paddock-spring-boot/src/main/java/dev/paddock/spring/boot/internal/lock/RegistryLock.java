@@ -40,7 +40,7 @@ public class RegistryLock implements Lock {
 
   private final String name;
   private final RegistrySettings settings;
-  private final AtomicReference<@Nullable Hold> current = new AtomicReference<>();
+  private final AtomicReference<@Nullable Hold> currentHold = new AtomicReference<>();
 
   public RegistryLock(String name, RegistrySettings settings) {
     this.name = name;
@@ -106,14 +106,14 @@ public class RegistryLock implements Lock {
     }
     Hold own = ownHold();
     if (own != null && own.renew(ttl, false) != ExtensionOutcome.LOST) {
-      own.count++;
+      own.holdCount++;
       return true;
     }
     if (own != null && own.timedLease == null) {
       // If this returned false, LockRegistryLeaderInitiator would step down without unlocking.
       throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
     }
-    Duration expiry = settings.renewsAll().getAsBoolean() ? null : ttl;
+    Duration expiry = settings.renewsTimedLocks().getAsBoolean() ? null : ttl;
     LeaseOptions options =
         ttl == null
             ? settings.options()
@@ -125,7 +125,7 @@ public class RegistryLock implements Lock {
       Optional<Lease> lease = request(options, Math.min(left, WAIT_SLICE_NANOS), interruptibly);
       if (lease.isPresent()) {
         Hold hold = new Hold(lease.get(), expiry, own);
-        Hold other = current.compareAndExchange(own, hold);
+        Hold other = currentHold.compareAndExchange(own, hold);
         if (other == own) {
           hold.begin(own);
           return true;
@@ -179,7 +179,7 @@ public class RegistryLock implements Lock {
   }
 
   private @Nullable Hold ownHold() {
-    Hold hold = current.get();
+    Hold hold = currentHold.get();
     return hold != null && hold.thread.equals(Thread.currentThread()) ? hold : null;
   }
 
@@ -207,7 +207,7 @@ public class RegistryLock implements Lock {
     if (hold == null) {
       throw new IllegalMonitorStateException("This thread does not hold lock " + name);
     }
-    if (--hold.count > 0) {
+    if (--hold.holdCount > 0) {
       return;
     }
     hold.end();
@@ -238,22 +238,22 @@ public class RegistryLock implements Lock {
     final Thread thread = Thread.currentThread();
     final CountDownLatch ended = new CountDownLatch(1);
     final Lease lease;
-    final SharedLease shared;
+    final SharedLease sharedLease;
     final @Nullable TimedLease timedLease;
 
     /** Whether the thread re-entered the lock after its hold with a TTL had expired or was lost. */
     final boolean reenteredAfterExpiry;
 
-    int count;
+    int holdCount;
     private Runnable exitScope = () -> {};
     private volatile @Nullable Future<?> ownerCheck;
 
     Hold(Lease lease, @Nullable Duration ttl, @Nullable Hold expired) {
       this.lease = lease;
-      this.shared = new SharedLease(settings.leases(), lease);
-      this.timedLease = ttl == null ? null : TimedLease.start(shared, ttl);
+      this.sharedLease = new SharedLease(settings.leases(), lease);
+      this.timedLease = ttl == null ? null : TimedLease.start(sharedLease, ttl);
       this.reenteredAfterExpiry = expired != null;
-      this.count = expired == null ? 1 : expired.count + 1;
+      this.holdCount = expired == null ? 1 : expired.holdCount + 1;
     }
 
     void begin(@Nullable Hold expired) {
@@ -261,7 +261,7 @@ public class RegistryLock implements Lock {
         expired.end();
         expired.release();
       }
-      exitScope = LeasedScopes.enter(shared)::exit;
+      exitScope = LeasedScopes.enter(sharedLease)::exit;
       checkOwner();
     }
 
@@ -295,12 +295,12 @@ public class RegistryLock implements Lock {
         log.warn(
             "Thread " + thread.getName() + " ended without unlocking " + name + "; it will expire");
         // Not released now, since work that the thread started may still rely on the lock.
-        var unused = shared.leave(TimedLease.capAtMax(lease.remaining()));
+        var unused = sharedLease.leave(TimedLease.capAtMax(lease.remaining()));
       }
     }
 
     void end() {
-      current.compareAndSet(this, null);
+      currentHold.compareAndSet(this, null);
       ended.countDown();
       exitScope.run();
       Future<?> check = ownerCheck;
@@ -312,7 +312,7 @@ public class RegistryLock implements Lock {
     LeaseOutcome release() {
       return timedLease == null
           ? StoreRetry.awaitRelease(
-              settings.leases(), lease, Duration.ZERO, shared.leave(Duration.ZERO))
+              settings.leases(), lease, Duration.ZERO, sharedLease.leave(Duration.ZERO))
           : timedLease.release(settings.leases(), Duration.ZERO);
     }
   }

@@ -12,6 +12,7 @@ import java.util.function.BooleanSupplier;
  * The settings that all locks of a registry share.
  *
  * @param options the registry's lease time, without renewal
- * @param renewsAll whether locks with a time to live are renewed too
+ * @param renewsTimedLocks whether locks with a time to live are renewed too
  */
-public record RegistrySettings(LeaseLock leases, LeaseOptions options, BooleanSupplier renewsAll) {}
+public record RegistrySettings(
+    LeaseLock leases, LeaseOptions options, BooleanSupplier renewsTimedLocks) {}

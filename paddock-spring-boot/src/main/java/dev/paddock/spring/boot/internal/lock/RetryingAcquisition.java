@@ -73,7 +73,7 @@ final class RetryingAcquisition {
         attempt.whenComplete(
             (lease, error) -> {
               if (retry.canRetry(error)) {
-                var unusedTimer = Timers.after(StoreRetry.PAUSE, this::retryAsync);
+                var unusedTimer = Timers.after(StoreRetry.RETRY_DELAY, this::retryAsync);
               } else if (Thread.currentThread().equals(timerThread)) {
                 // The application's stages may block, so they must not run on the JDK's timer.
                 result.defaultExecutor().execute(() -> complete(lease, error));

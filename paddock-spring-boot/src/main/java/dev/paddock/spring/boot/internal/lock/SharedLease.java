@@ -37,23 +37,23 @@ public final class SharedLease implements WorkScope.Sharing {
   /** Whether ShedLock acquired this lease. It expects a second request for the lock to fail. */
   final boolean heldByShedLock;
 
-  private final Object source;
-  private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
-  private final AtomicBoolean watching = new AtomicBoolean();
+  private final Object issuingLock;
+  private final Set<Runnable> lossListeners = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean lossCallbackRegistered = new AtomicBoolean();
   private volatile boolean lost;
 
   // Guarded by this.
-  private int users = 1;
+  private int userCount = 1;
   private long holdEndNanos = System.nanoTime();
 
   /** Counts the holder as the first user. */
-  SharedLease(Object source, Lease lease) {
-    this(source, lease, false);
+  SharedLease(Object issuingLock, Lease lease) {
+    this(issuingLock, lease, false);
   }
 
-  public SharedLease(Object source, Lease lease, boolean heldByShedLock) {
+  public SharedLease(Object issuingLock, Lease lease, boolean heldByShedLock) {
     this.heldByShedLock = heldByShedLock;
-    this.source = source;
+    this.issuingLock = issuingLock;
     this.lease = lease;
   }
 
@@ -62,11 +62,11 @@ public final class SharedLease implements WorkScope.Sharing {
    * name is not enough, because an adapter may use a different store.
    */
   boolean isFor(LeaseLock lock, String name) {
-    return source.equals(lock) && lease.name().equals(name);
+    return issuingLock.equals(lock) && lease.name().equals(name);
   }
 
   synchronized boolean isInUse() {
-    return users > 0;
+    return userCount > 0;
   }
 
   /**
@@ -87,10 +87,10 @@ public final class SharedLease implements WorkScope.Sharing {
   }
 
   private synchronized boolean join() {
-    if (users <= 0) {
+    if (userCount <= 0) {
       return false;
     }
-    users++;
+    userCount++;
     return true;
   }
 
@@ -113,7 +113,7 @@ public final class SharedLease implements WorkScope.Sharing {
       long now = System.nanoTime();
       holdNanos = Math.max(holdEndNanos - now, hold.toNanos());
       holdEndNanos = now + holdNanos;
-      last = --users <= 0;
+      last = --userCount <= 0;
     }
     if (!last) {
       return CompletableFuture.completedFuture(lease.outcome().orElse(LeaseOutcome.RELEASED));
@@ -128,20 +128,20 @@ public final class SharedLease implements WorkScope.Sharing {
    * it can be removed, so that a long-held lease does not accumulate one for each nested call.
    */
   void addLossListener(Runnable watcher) {
-    watchers.add(watcher);
+    lossListeners.add(watcher);
     if (lost) {
       watcher.run();
-    } else if (!watching.getAndSet(true)) {
+    } else if (!lossCallbackRegistered.getAndSet(true)) {
       lease.onLost(
           () -> {
             lost = true;
             // Each watcher gets its own task, because stopping a call runs application code.
-            watchers.forEach(DirectCalls.executor(lease)::execute);
+            lossListeners.forEach(DirectCalls.executor(lease)::execute);
           });
     }
   }
 
   void removeLossListener(Runnable watcher) {
-    watchers.remove(watcher);
+    lossListeners.remove(watcher);
   }
 }

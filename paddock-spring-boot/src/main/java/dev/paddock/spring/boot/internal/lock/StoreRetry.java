@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Retries one lock operation while the store is failing, for 10 seconds by default. */
 public final class StoreRetry {
-  static final Duration PAUSE = Duration.ofMillis(50);
-  private static final Duration DEFAULT_LIMIT = Duration.ofSeconds(10);
+  static final Duration RETRY_DELAY = Duration.ofMillis(50);
+  private static final Duration DEFAULT_RETRY_PERIOD = Duration.ofSeconds(10);
 
   private final LongSupplier nanoClock;
   private final long deadlineNanos;
@@ -34,7 +34,7 @@ public final class StoreRetry {
   StoreRetry(Duration waitTime, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     deadlineNanos =
-        nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_LIMIT : waitTime).toNanos();
+        nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_RETRY_PERIOD : waitTime).toNanos();
   }
 
   Duration remaining() {
@@ -54,7 +54,7 @@ public final class StoreRetry {
   boolean awaitRetry() {
     return !remaining().isZero()
         && new CompletableFuture<Boolean>()
-            .completeOnTimeout(true, PAUSE.toNanos(), TimeUnit.NANOSECONDS)
+            .completeOnTimeout(true, RETRY_DELAY.toNanos(), TimeUnit.NANOSECONDS)
             .join();
   }
 
@@ -80,12 +80,12 @@ public final class StoreRetry {
     LeaseOutcome outcome = release.join();
     boolean pending = outcome == LeaseOutcome.UNKNOWN;
     while (pending && retry.awaitRetry()) {
-      pending = isPending(leases, lease, hold);
+      pending = isReleasePending(leases, lease, hold);
     }
     return outcome;
   }
 
-  private static boolean isPending(LeaseLock leases, Lease lease, Duration hold) {
+  private static boolean isReleasePending(LeaseLock leases, Lease lease, Duration hold) {
     try {
       LeaseInspection report = leases.inspect(lease.name()).join();
       return report.verdict() == LeaseInspection.Verdict.UNKNOWN

@@ -26,7 +26,7 @@ public final class TimedLease {
   private static final Duration MIN_LEASE_TIME = Duration.ofSeconds(2);
   private static final Log log = LogFactory.getLog(TimedLease.class);
 
-  private final SharedLease shared;
+  private final SharedLease sharedLease;
   private final Lease lease;
 
   // Guarded by this.
@@ -34,15 +34,15 @@ public final class TimedLease {
   private boolean ended;
   private @Nullable Future<?> timer;
 
-  private TimedLease(SharedLease shared) {
-    this.shared = shared;
-    this.lease = shared.lease;
+  private TimedLease(SharedLease sharedLease) {
+    this.sharedLease = sharedLease;
+    this.lease = sharedLease.lease;
   }
 
   /** Starts the timer of a lease that was acquired for {@link #leaseTime}. */
   public static TimedLease start(SharedLease lease, Duration timeToLive) {
     TimedLease timed = new TimedLease(lease);
-    timed.endAt(System.nanoTime() + capAtMax(timeToLive).toNanos());
+    timed.scheduleExpiry(System.nanoTime() + capAtMax(timeToLive).toNanos());
     return timed;
   }
 
@@ -62,7 +62,9 @@ public final class TimedLease {
       return ExtensionOutcome.LOST;
     }
     ExtensionOutcome outcome = DirectCalls.extend(lease, leaseTime(timeToLive)).join();
-    return outcome != ExtensionOutcome.EXTENDED || endAt(end) ? outcome : ExtensionOutcome.LOST;
+    return outcome != ExtensionOutcome.EXTENDED || scheduleExpiry(end)
+        ? outcome
+        : ExtensionOutcome.LOST;
   }
 
   synchronized Duration remaining() {
@@ -77,11 +79,11 @@ public final class TimedLease {
       ended = true;
       cancelTimer();
     }
-    LeaseOutcome outcome = StoreRetry.awaitRelease(leases, lease, delay, shared.leave(delay));
+    LeaseOutcome outcome = StoreRetry.awaitRelease(leases, lease, delay, sharedLease.leave(delay));
     return expired ? LeaseOutcome.EXPIRED : outcome;
   }
 
-  private synchronized boolean endAt(long nanos) {
+  private synchronized boolean scheduleExpiry(long nanos) {
     if (ended) {
       return false;
     }

@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 final class CacheLoad {
   private final ValueTypes types;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
-  private final Supplier<@Nullable StalenessCheck> checks;
+  private final Supplier<@Nullable StalenessCheck> stalenessChecks;
   private volatile @Nullable Object original;
   private volatile @Nullable Object givenToEngine;
 
   CacheLoad(
       ValueTypes types,
       Function<@Nullable Object, @Nullable Duration> timeToLive,
-      Supplier<@Nullable StalenessCheck> checks) {
-    this.checks = checks;
+      Supplier<@Nullable StalenessCheck> stalenessChecks) {
+    this.stalenessChecks = stalenessChecks;
     this.types = types;
     this.timeToLive = timeToLive;
   }
@@ -42,7 +42,7 @@ final class CacheLoad {
       context.skipCaching();
       return value;
     }
-    StalenessCheck check = checks.get();
+    StalenessCheck check = stalenessChecks.get();
     if (check != null && !check.isCurrent().join()) {
       context.skipCaching();
       original = value;

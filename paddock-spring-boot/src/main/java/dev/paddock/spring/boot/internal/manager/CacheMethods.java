@@ -97,14 +97,14 @@ public final class CacheMethods {
       return null;
     }
     if (CompletionStage.class.isAssignableFrom(raw)) {
-      declared = argument(declared, CompletionStage.class);
+      declared = typeArgument(declared, CompletionStage.class);
     } else {
       ReactiveAdapter adapter = adapter(raw);
       if (adapter != null && adapter.isNoValue()) {
         return null;
       }
       if (adapter != null) {
-        declared = argument(declared, raw);
+        declared = typeArgument(declared, raw);
         if (adapter.isMultiValue()) {
           return ResolvableType.forClassWithGenerics(List.class, ResolvableType.forType(declared))
               .getType();
@@ -112,7 +112,7 @@ public final class CacheMethods {
       }
     }
     if (ResolvableType.forType(declared).toClass() == java.util.Optional.class) {
-      declared = argument(declared, java.util.Optional.class);
+      declared = typeArgument(declared, java.util.Optional.class);
     }
     if (declared == Void.class) {
       return null;
@@ -125,7 +125,7 @@ public final class CacheMethods {
   /** Returns a suspend function's result type, from its {@code Continuation} parameter. */
   private static Type suspendResultType(Method method) {
     Type[] parameters = method.getGenericParameterTypes();
-    Type result = argument(parameters[parameters.length - 1], Object.class);
+    Type result = typeArgument(parameters[parameters.length - 1], Object.class);
     return result instanceof WildcardType wildcard && wildcard.getLowerBounds().length == 1
         ? wildcard.getLowerBounds()[0]
         : result;
@@ -137,7 +137,7 @@ public final class CacheMethods {
         : null;
   }
 
-  private static Type argument(Type type, Class<?> as) {
+  private static Type typeArgument(Type type, Class<?> as) {
     if (type instanceof ParameterizedType parameterized
         && parameterized.getActualTypeArguments().length == 1) {
       return parameterized.getActualTypeArguments()[0];

@@ -19,14 +19,14 @@ final class CacheWarnings {
   private static final Log log = Logs.named("PaddockCacheManager");
 
   private final String cache;
-  private final Set<Object> subjects = ConcurrentHashMap.newKeySet();
+  private final Set<Object> warnedSubjects = ConcurrentHashMap.newKeySet();
 
   CacheWarnings(String cache) {
     this.cache = cache;
   }
 
   void warnOnce(Object subject, String message) {
-    if (subjects.size() < MAX_SUBJECTS && subjects.add(subject)) {
+    if (warnedSubjects.size() < MAX_SUBJECTS && warnedSubjects.add(subject)) {
       log.warn(Logs.escaped("cache \"" + cache + "\": " + message));
     }
   }

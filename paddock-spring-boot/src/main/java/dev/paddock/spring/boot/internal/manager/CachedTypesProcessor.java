@@ -37,7 +37,7 @@ final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
     Class<?> type = ClassUtils.getUserClass(bean.getBeanClass());
     Set<Type> types = new LinkedHashSet<>();
     for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-      if (stores(OPERATIONS.getCacheOperations(method, type))) {
+      if (storesResult(OPERATIONS.getCacheOperations(method, type))) {
         Type value = CacheMethods.valueType(method, type);
         if (value != null) {
           types.add(value);
@@ -61,7 +61,7 @@ final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
     };
   }
 
-  private static boolean stores(@Nullable Collection<CacheOperation> operations) {
+  private static boolean storesResult(@Nullable Collection<CacheOperation> operations) {
     return operations != null
         && operations.stream()
             .anyMatch(o -> o instanceof CacheableOperation || o instanceof CachePutOperation);

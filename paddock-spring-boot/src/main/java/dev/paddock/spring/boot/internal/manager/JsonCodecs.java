@@ -20,8 +20,8 @@ public final class JsonCodecs {
   public static final List<String> JACKSON_2_CLASSES =
       List.of("dev.paddock.jackson2.Jackson2Codec", "com.fasterxml.jackson.databind.ObjectMapper");
 
-  private static final boolean JACKSON_3 = arePresent(JACKSON_3_CLASSES);
-  private static final boolean JACKSON_2 = arePresent(JACKSON_2_CLASSES);
+  private static final boolean HAS_JACKSON_3 = arePresent(JACKSON_3_CLASSES);
+  private static final boolean HAS_JACKSON_2 = arePresent(JACKSON_2_CLASSES);
 
   private JsonCodecs() {}
 
@@ -38,8 +38,10 @@ public final class JsonCodecs {
     boolean older = String.valueOf(SpringBootVersion.getVersion()).startsWith("3.");
     boolean use2 =
         wanted == PaddockProperties.Json.JACKSON2
-            || (wanted == PaddockProperties.Json.AUTO && JACKSON_2 && (older || !JACKSON_3));
-    if (use2 ? !JACKSON_2 : !JACKSON_3) {
+            || (wanted == PaddockProperties.Json.AUTO
+                && HAS_JACKSON_2
+                && (older || !HAS_JACKSON_3));
+    if (use2 ? !HAS_JACKSON_2 : !HAS_JACKSON_3) {
       throw new InvalidPropertyException(
           "paddock.json",
           wanted,

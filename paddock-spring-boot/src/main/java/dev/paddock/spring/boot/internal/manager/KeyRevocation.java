@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitRevocations.Target {
   private static final long MAX_WAIT_SECONDS = 1;
 
-  private record Running(CompletableFuture<Boolean> settled) implements Pending {
+  private record PendingRevocation(CompletableFuture<Boolean> settled) implements Pending {
     @Override
     public boolean isDone() {
       return settled.isDone();
@@ -36,7 +36,7 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
 
   @Override
   public Pending revokeLeases(Collection<KeyRange> ranges) {
-    return new Running(
+    return new PendingRevocation(
         revokeLeasesAsync(ranges).completeOnTimeout(false, MAX_WAIT_SECONDS, TimeUnit.SECONDS));
   }
 

@@ -49,12 +49,12 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
   private final CacheMethods methods;
   private final ValueCodecs codecs;
   private final List<PaddockCacheCustomizer> customizers;
-  private final Supplier<CacheErrorHandler> errors;
-  private final ClassLoader loader;
+  private final Supplier<CacheErrorHandler> errorHandler;
+  private final ClassLoader classLoader;
   private final Map<String, Cache> caches = new ConcurrentHashMap<>();
   private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
   private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
-  private volatile boolean hasPool;
+  private volatile boolean hasDataSource;
   private volatile List<String> packages = List.of();
 
   public ManagedCaches(
@@ -64,21 +64,21 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       CacheMethods methods,
       ValueCodecs codecs,
       List<PaddockCacheCustomizer> customizers,
-      Supplier<CacheErrorHandler> errors,
-      ClassLoader loader) {
+      Supplier<CacheErrorHandler> errorHandler,
+      ClassLoader classLoader) {
     this.paddock = paddock;
     this.cachingDisabled = cachingDisabled;
     this.properties = properties;
     this.methods = methods;
     this.codecs = codecs;
     this.customizers = List.copyOf(customizers);
-    this.errors = errors;
-    this.loader = loader;
+    this.errorHandler = errorHandler;
+    this.classLoader = classLoader;
   }
 
   public void start(ApplicationContext context) {
     springSettings = RedisCacheSettings.of(context);
-    hasPool = LoadLimits.hasDataSource(context);
+    hasDataSource = LoadLimits.hasDataSource(context);
     BeanFactory beans = context.getAutowireCapableBeanFactory();
     if (AutoConfigurationPackages.has(beans)) {
       packages = AutoConfigurationPackages.get(beans);
@@ -111,7 +111,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     if (own != null) {
       declareTypes(name, own, types);
     }
-    types.open(codecs, schemaVersion(name), loader, packages);
+    types.open(codecs, schemaVersion(name), classLoader, packages);
     CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
     CacheOptions.apply(name, properties, builder);
     // Outside the map's lock, because a customizer may look up beans.
@@ -123,18 +123,18 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
     boolean computedTtl = applySpringSettings(spring, builder);
     PrefixedKeys keys = new PrefixedKeys(spring);
-    boolean standardKeys = unlessSet(() -> builder.keyFormat(keys));
+    boolean standardKeys = trySetDefault(() -> builder.keyFormat(keys));
     // Spring's Cache.clear must always work, and it needs tags.
-    unlessSet(() -> builder.tagLag(TAG_LAG));
-    unlessSet(() -> builder.coolDown(Duration.ZERO));
-    unlessSet(() -> builder.adaptiveWaiting(true));
+    trySetDefault(() -> builder.tagLag(TAG_LAG));
+    trySetDefault(() -> builder.coolDown(Duration.ZERO));
+    trySetDefault(() -> builder.adaptiveWaiting(true));
     // SpringCache makes its own copies.
-    unlessSet(() -> builder.copyValues(false));
+    trySetDefault(() -> builder.copyValues(false));
     boolean background =
         setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
-    unlessSet(() -> builder.refreshOnCaller(!background));
+    trySetDefault(() -> builder.refreshOnCaller(!background));
     boolean waitsForLoad =
-        unlessSet(
+        trySetDefault(
             () ->
                 builder.maxWait(
                     setting(
@@ -154,7 +154,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
         .configureOverload(
             CacheOptions.overloadExceptions(name, properties),
             () -> LoadLimits.settingForOverload(name));
-    if (hasPool) {
+    if (hasDataSource) {
       Coordinator.of(cache).reservePermits();
     }
     if (cachingDisabled.getAsBoolean()) {
@@ -188,7 +188,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
             () -> outbox,
             cachingDisabled);
     return new SpringCache(
-        name, cache, types, policy, new TransactionalReads(name, methods), errors);
+        name, cache, types, policy, new TransactionalReads(name, methods), errorHandler);
   }
 
   /**
@@ -197,15 +197,15 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
    */
   private static boolean applySpringSettings(
       RedisCacheSettings spring, CacheBuilder<Object, Object> builder) {
-    unlessSet(() -> builder.keyPrefix(spring.fixedPrefix()));
+    trySetDefault(() -> builder.keyPrefix(spring.fixedPrefix()));
     if (!spring.configuration().getAllowCacheNullValues()) {
-      unlessSet(() -> builder.negativeTimeToLive(Duration.ZERO));
+      trySetDefault(() -> builder.negativeTimeToLive(Duration.ZERO));
     }
     Duration ttl = spring.computesTimeToLive() ? DEFAULT_TTL : spring.timeToLive("", null);
-    if (ttl == null || !unlessSet(() -> builder.timeToLive(ttl))) {
+    if (ttl == null || !trySetDefault(() -> builder.timeToLive(ttl))) {
       return false;
     }
-    unlessSet(() -> builder.jitter(0));
+    trySetDefault(() -> builder.jitter(0));
     return spring.computesTimeToLive();
   }
 
@@ -220,7 +220,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       String property = CacheOptions.property(name, "types[" + i + "]");
       String text = own.getTypes().get(i);
       try {
-        Type type = TypeNames.parse(text, loader);
+        Type type = TypeNames.parse(text, classLoader);
         if (!TypeNames.isSpecific(type)) {
           throw new IllegalArgumentException("it must name a specific type, not Object");
         }
@@ -252,7 +252,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
    * Applies a default unless a property or customizer has set the option. Returns whether it was
    * applied.
    */
-  private static boolean unlessSet(Runnable setter) {
+  private static boolean trySetDefault(Runnable setter) {
     try {
       setter.run();
       return true;

@@ -31,18 +31,18 @@ public final class NativeEntry implements ProtectedEntry {
   private final dev.paddock.Cache<?, ?> engine;
   private final Object key;
   private final Object id;
-  private final CacheErrorHandler errors;
+  private final CacheErrorHandler errorHandler;
   private Function<
           Supplier<CompletableFuture<@Nullable Object>>, CompletableFuture<@Nullable Object>>
       retriever;
 
   public NativeEntry(
-      Cache cache, dev.paddock.Cache<?, ?> engine, Object key, CacheErrorHandler errors) {
+      Cache cache, dev.paddock.Cache<?, ?> engine, Object key, CacheErrorHandler errorHandler) {
     this.cache = cache;
     this.engine = engine;
     this.key = key;
     this.id = id(engine, cache instanceof SpringCache own ? own.bind(key) : key);
-    this.errors = errors;
+    this.errorHandler = errorHandler;
     this.retriever = loader -> cache.retrieve(key, loader);
   }
 
@@ -113,7 +113,7 @@ public final class NativeEntry implements ProtectedEntry {
       if (e instanceof ValueRetrievalException) {
         throw SharedLoad.unchecked(SharedLoad.unwrapFailure(e));
       }
-      errors.handleCacheGetError(e, cache, key);
+      errorHandler.handleCacheGetError(e, cache, key);
       return UnsharedEntry.<@Nullable Object>call(engine, method);
     }
   }
@@ -129,7 +129,7 @@ public final class NativeEntry implements ProtectedEntry {
         new Loaders.SpringAsync(
             () -> loader.apply(OpenLoad.ofLoader(engine, id, parent)), caller.get());
     CompletableFuture<@Nullable Object> read =
-        OpenLoad.within(OpenLoad.scopeOf(parent), () -> retriever.apply(method));
+        OpenLoad.callInScope(OpenLoad.scopeOf(parent), () -> retriever.apply(method));
     left.thenRun(() -> read.cancel(false));
     return read.exceptionallyCompose(
         failure ->

@@ -18,7 +18,7 @@ import org.springframework.util.DigestUtils;
 
 /** Adds the application's computed prefix and key converters to {@link SpringKeys}. */
 final class PrefixedKeys implements KeyFormat<Object> {
-  private static final ConversionService STANDARD =
+  private static final ConversionService DEFAULT_CONVERSION_SERVICE =
       RedisCacheConfiguration.defaultCacheConfig().getConversionService();
 
   private final RedisCacheSettings settings;
@@ -88,7 +88,8 @@ final class PrefixedKeys implements KeyFormat<Object> {
       return key;
     }
     ConversionService service = settings.configuration().getConversionService();
-    return service.canConvert(type, String.class) && !STANDARD.canConvert(type, String.class)
+    return service.canConvert(type, String.class)
+            && !DEFAULT_CONVERSION_SERVICE.canConvert(type, String.class)
         ? requireNonNull(service.convert(key, String.class))
         : key;
   }

@@ -18,11 +18,12 @@ import org.springframework.util.StringUtils;
 /** Reports annotated methods to {@link CacheMethods}, unless they name another cache manager. */
 public final class RecordingCacheOperationSource implements CacheOperationSource {
   /** The bean names of {@link PaddockCacheManager}. */
-  private static final Set<String> MANAGERS = Set.of("cacheManager", "paddockCacheManager");
+  private static final Set<String> MANAGER_BEAN_NAMES =
+      Set.of("cacheManager", "paddockCacheManager");
 
   private final CacheOperationSource source;
   private final CacheMethods methods;
-  private final Set<MethodClassKey> known = ConcurrentHashMap.newKeySet();
+  private final Set<MethodClassKey> recordedMethods = ConcurrentHashMap.newKeySet();
 
   public RecordingCacheOperationSource(CacheOperationSource source, CacheMethods methods) {
     this.source = source;
@@ -39,18 +40,18 @@ public final class RecordingCacheOperationSource implements CacheOperationSource
       Method method, @Nullable Class<?> targetClass) {
     Collection<CacheOperation> operations = source.getCacheOperations(method, targetClass);
     MethodClassKey key = new MethodClassKey(method, targetClass);
-    if (operations != null && !known.contains(key)) {
+    if (operations != null && !recordedMethods.contains(key)) {
       methods.add(
           method,
           targetClass == null ? method.getDeclaringClass() : targetClass,
           operations.stream().filter(operation -> usesPaddockManager(operation)).toList());
-      known.add(key);
+      recordedMethods.add(key);
     }
     return operations;
   }
 
   public static boolean usesPaddockManager(CacheOperation operation) {
     return !StringUtils.hasText(operation.getCacheManager())
-        || MANAGERS.contains(operation.getCacheManager());
+        || MANAGER_BEAN_NAMES.contains(operation.getCacheManager());
   }
 }

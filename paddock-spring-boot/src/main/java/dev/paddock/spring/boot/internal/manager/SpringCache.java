@@ -58,8 +58,8 @@ public final class SpringCache implements Cache, NativeCaching {
   private final dev.paddock.Cache<Object, Object> cache;
   private final ValueTypes types;
   private final Policy policy;
-  private final TransactionalReads reads;
-  private final Supplier<CacheErrorHandler> errors;
+  private final TransactionalReads transactionalReads;
+  private final Supplier<CacheErrorHandler> errorHandler;
 
   /**
    * The Spring-specific settings of a cache.
@@ -87,14 +87,14 @@ public final class SpringCache implements Cache, NativeCaching {
       dev.paddock.Cache<Object, Object> cache,
       ValueTypes types,
       Policy policy,
-      TransactionalReads reads,
-      Supplier<CacheErrorHandler> errors) {
+      TransactionalReads transactionalReads,
+      Supplier<CacheErrorHandler> errorHandler) {
     this.name = name;
     this.cache = cache;
     this.types = types;
     this.policy = policy;
-    this.reads = reads;
-    this.errors = errors;
+    this.transactionalReads = transactionalReads;
+    this.errorHandler = errorHandler;
   }
 
   @Override
@@ -104,7 +104,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public Object getNativeCache() {
-    disableIfOff();
+    disableCachingIfRequired();
     return cache;
   }
 
@@ -144,19 +144,20 @@ public final class SpringCache implements Cache, NativeCaching {
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
     OutboxDeliveries.await();
     if (!mayStore()
-        && !(outbox().checksValues() && reads.mayStoreAfterOutboxCheck(cache.configuration()))) {
+        && !(outbox().checksValues()
+            && transactionalReads.mayStoreAfterOutboxCheck(cache.configuration()))) {
       ValueWrapper found = get(key);
       if (found != null) {
         return (T) found.get();
       }
-      reads.warnNotStored();
+      transactionalReads.warnNotStored();
       return loadUnshared(key, valueLoader);
     }
     if (OpenLoad.skipsProtection(cache)) {
       ValueWrapper found = get(key);
       T value = found == null ? callLoader(key, valueLoader) : (T) found.get();
       if (found == null) {
-        fill(key, value);
+        storeUnlessLoading(key, value);
       }
       return value;
     }
@@ -200,18 +201,18 @@ public final class SpringCache implements Cache, NativeCaching {
    * caching must stop.
    */
   Object bind(Object key) {
-    disableIfOff();
+    disableCachingIfRequired();
     return policy.keyBinder.apply(key);
   }
 
-  private void disableIfOff() {
+  private void disableCachingIfRequired() {
     if (policy.cachingDisabled.getAsBoolean()) {
       cache.setEnabled(false);
     }
   }
 
   private boolean mayStore() {
-    return !policy.transactionAware || reads.mayBeStored();
+    return !policy.transactionAware || transactionalReads.mayBeStored();
   }
 
   private CacheLoad newLoad(Object key, Object bound) {
@@ -316,7 +317,7 @@ public final class SpringCache implements Cache, NativeCaching {
     Supplier<CompletableFuture<Object>> loader =
         new Loaders.SpringAsync(
             () -> (CompletableFuture<Object>) valueLoader.get(), Loaders.claimantOf(valueLoader));
-    CompletableFuture<?> subscribed = SubscriberContexts.subscribed();
+    CompletableFuture<?> subscribed = SubscriberContexts.whenSubscribed();
     return (CompletableFuture<T>)
         (subscribed.isDone()
             ? retriever.apply(loader)
@@ -335,7 +336,7 @@ public final class SpringCache implements Cache, NativeCaching {
     if (found != null) {
       return valueLoader -> CompletableFuture.completedFuture(found.get());
     }
-    reads.warnNotStored();
+    transactionalReads.warnNotStored();
     return valueLoader ->
         CacheTransaction.isActive()
             ? UnsharedEntry.call(cache, () -> startLoader(valueLoader))
@@ -420,9 +421,9 @@ public final class SpringCache implements Cache, NativeCaching {
    * protected}. Unlike a put, it stores nothing while the key is being loaded, even by an enclosing
    * call.
    */
-  private void fill(Object key, @Nullable Object value) {
+  private void storeUnlessLoading(Object key, @Nullable Object value) {
     if (!mayStore()) {
-      reads.warnNotStored();
+      transactionalReads.warnNotStored();
       return;
     }
     try {
@@ -435,7 +436,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public void put(Object key, @Nullable Object value) {
     if (WriteIntent.current() == WriteIntent.FILL && OpenLoad.skipsProtection(cache)) {
-      fill(key, value);
+      storeUnlessLoading(key, value);
       return;
     }
     Object bound = bind(key);
@@ -462,7 +463,7 @@ public final class SpringCache implements Cache, NativeCaching {
         || (WriteIntent.current() != WriteIntent.FILL && isChangedInTransaction(bound))) {
       CacheTransaction.getOrRegister()
           .afterCommit(
-              scope(),
+              cacheAndPrefixId(),
               formattedKey(bound),
               () -> {
                 try {
@@ -470,7 +471,7 @@ public final class SpringCache implements Cache, NativeCaching {
                     store(bound, plain, ttl, check);
                   }
                 } catch (RuntimeException e) {
-                  errors.get().handleCachePutError(e, this, key, value);
+                  errorHandler.get().handleCachePutError(e, this, key, value);
                 }
               });
     }
@@ -486,13 +487,13 @@ public final class SpringCache implements Cache, NativeCaching {
         && !OutboxRecorder.NONE.equals(outbox())
         && CacheTransaction.isActive()) {
       CacheTransaction.getOrRegister()
-          .afterCommit(scope(), key == null ? null : formattedKey(bind(key)), () -> {});
+          .afterCommit(cacheAndPrefixId(), key == null ? null : formattedKey(bind(key)), () -> {});
     }
   }
 
   private boolean isChangedInTransaction(Object bound) {
     CacheTransaction changes = CacheTransaction.current();
-    return changes != null && changes.hasTouched(scope(), formattedKey(bound));
+    return changes != null && changes.hasTouched(cacheAndPrefixId(), formattedKey(bound));
   }
 
   private void store(
@@ -569,13 +570,13 @@ public final class SpringCache implements Cache, NativeCaching {
     Object bound = bind(key);
     CacheTransaction.getOrRegister()
         .afterCommit(
-            scope(),
+            cacheAndPrefixId(),
             formattedKey(bound),
             () -> {
               try {
                 cache.invalidate(bound);
               } catch (RuntimeException e) {
-                errors.get().handleCacheEvictError(e, this, key);
+                errorHandler.get().handleCacheEvictError(e, this, key);
               }
             });
   }
@@ -620,7 +621,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /** Returns an ID for this cache and the thread's key prefix, which is what a clear covers. */
-  private String scope() {
+  private String cacheAndPrefixId() {
     return name + "\n" + policy.prefixTag.get();
   }
 
@@ -628,13 +629,13 @@ public final class SpringCache implements Cache, NativeCaching {
     String tag = policy.prefixTag.get();
     CacheTransaction.getOrRegister()
         .afterCommit(
-            scope(),
+            cacheAndPrefixId(),
             null,
             () -> {
               try {
                 clearNow(tag);
               } catch (RuntimeException e) {
-                errors.get().handleCacheClearError(e, this);
+                errorHandler.get().handleCacheClearError(e, this);
               }
             });
   }

@@ -85,11 +85,13 @@ public final class SpringKeys implements KeyFormat<Object> {
       return join("\\list", list.toArray());
     }
     if (key instanceof Set<?> set) {
-      return joinSorted("\\set", set.stream().map(SpringKeys::part));
+      return joinSorted("\\set", set.stream().map(SpringKeys::formatPart));
     }
     if (key instanceof Map<?, ?> map) {
       return joinSorted(
-          "\\map", map.entrySet().stream().map(e -> part(e.getKey()) + "," + part(e.getValue())));
+          "\\map",
+          map.entrySet().stream()
+              .map(e -> formatPart(e.getKey()) + "," + formatPart(e.getValue())));
     }
     if (key instanceof Record) {
       return "\\" + join(key.getClass().getSimpleName(), componentsOf(key));
@@ -109,7 +111,7 @@ public final class SpringKeys implements KeyFormat<Object> {
   private static String join(String name, @Nullable Object[] parts) {
     StringJoiner text = new StringJoiner(",", name + "(", ")");
     for (Object each : parts) {
-      text.add(part(each));
+      text.add(formatPart(each));
     }
     return text.toString();
   }
@@ -119,7 +121,7 @@ public final class SpringKeys implements KeyFormat<Object> {
     return parts.sorted().collect(Collectors.joining(",", name + "(", ")"));
   }
 
-  private static String part(@Nullable Object part) {
+  private static String formatPart(@Nullable Object part) {
     if (part == null) {
       return "\\0";
     }

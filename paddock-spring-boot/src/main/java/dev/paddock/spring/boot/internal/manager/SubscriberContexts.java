@@ -29,14 +29,14 @@ import reactor.util.context.ContextView;
 public final class SubscriberContexts implements MethodInterceptor {
   private static final ThreadLocal<@Nullable CompletableFuture<?>> SUBSCRIBED = new ThreadLocal<>();
 
-  private final MethodInterceptor caching;
+  private final MethodInterceptor cacheInterceptor;
 
-  public SubscriberContexts(MethodInterceptor caching) {
-    this.caching = caching;
+  public SubscriberContexts(MethodInterceptor cacheInterceptor) {
+    this.cacheInterceptor = cacheInterceptor;
   }
 
   /** Returns a future that is pending only while the current call's publisher has no subscriber. */
-  static CompletableFuture<?> subscribed() {
+  static CompletableFuture<?> whenSubscribed() {
     CompletableFuture<?> subscribed = SUBSCRIBED.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;
   }
@@ -45,10 +45,11 @@ public final class SubscriberContexts implements MethodInterceptor {
   public @Nullable Object invoke(MethodInvocation call) throws Throwable {
     Class<?> returned = call.getMethod().getReturnType();
     if (returned != Mono.class && returned != Flux.class) {
-      return invokeWith(null, caching, call);
+      return invokeWith(null, cacheInterceptor, call);
     }
     CompletableFuture<ContextView> subscribed = new CompletableFuture<>();
-    Object result = invokeWith(subscribed, caching, new ContextInvocation(call, subscribed));
+    Object result =
+        invokeWith(subscribed, cacheInterceptor, new ContextInvocation(call, subscribed));
     if (subscribed.getNumberOfDependents() == 0) {
       // Spring has asked for no load: it calls the method itself, for each subscriber.
       return result;

@@ -28,7 +28,7 @@ import org.springframework.util.ClassUtils;
  * other transaction has written, so this class assumes that it has.
  */
 final class TransactionalReads {
-  private static final boolean JDBC =
+  private static final boolean HAS_SPRING_JDBC =
       ClassUtils.isPresent(
           "org.springframework.jdbc.datasource.ConnectionHolder",
           TransactionalReads.class.getClassLoader());
@@ -56,7 +56,7 @@ final class TransactionalReads {
             + transaction
             + ", because they may contain uncommitted or outdated data. Make the transaction"
             + " read-only at READ COMMITTED, or set "
-            + CacheOptions.bracketed(cache)
+            + CacheOptions.bracketedPrefix(cache)
             + ".transaction-aware=false if it never changes this data. "
             + CacheWarnings.ADOPTION_ADVICE);
   }
@@ -94,16 +94,16 @@ final class TransactionalReads {
     if (declared != null && declared != TransactionDefinition.ISOLATION_DEFAULT) {
       return declared == TransactionDefinition.ISOLATION_READ_COMMITTED;
     }
-    return JDBC && Databases.readCommittedByDefault();
+    return HAS_SPRING_JDBC && JdbcIsolation.readCommittedByDefault();
   }
 
   /** Isolates the JDBC calls, so that the outer class loads without Spring JDBC. */
-  private static final class Databases {
+  private static final class JdbcIsolation {
     /** Caches whether each data source's default isolation level is READ COMMITTED. */
     private static final Map<Object, Boolean> READ_COMMITTED_BY_SOURCE =
         Collections.synchronizedMap(new WeakHashMap<>());
 
-    private Databases() {}
+    private JdbcIsolation() {}
 
     static boolean readCommittedByDefault() {
       boolean found = false;

@@ -81,13 +81,13 @@ public final class ValueTypes implements Codec<Object> {
           Duration.class);
 
   /** Precedes a value in an Optional, which Spring does not unwrap inside a future or publisher. */
-  private static final byte OPTIONAL = '?';
+  private static final byte OPTIONAL_MARKER = '?';
 
-  private static final int NAME_MAX = 2_000;
+  private static final int MAX_TYPE_NAME_BYTES = 2_000;
 
   private final Map<String, Encoding> encodings = new ConcurrentSkipListMap<>();
-  private final Encoding fields = new Encoding("#fields", List.class);
-  private final AllowedClasses classes = new AllowedClasses();
+  private final Encoding fieldsEncoding = new Encoding("#fields", List.class);
+  private final AllowedClasses allowedClasses = new AllowedClasses();
   private final Set<Object> snapshots =
       Collections.newSetFromMap(
           Caffeine.newBuilder()
@@ -101,35 +101,35 @@ public final class ValueTypes implements Codec<Object> {
 
   ValueTypes(String cache) {
     this.warnings = new CacheWarnings(cache);
-    BASIC_TYPES.forEach(this::encoding);
+    BASIC_TYPES.forEach(this::getOrAddEncoding);
   }
 
   /** Configures encoding and class loading. Must be called before the cache is used. */
   void open(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
-    classes.useApplication(loader, packages);
+    allowedClasses.useApplication(loader, packages);
     version = schemaVersion;
     codecs = chosen;
   }
 
   /** Allows a value type. Warnings name its {@code source}, the declaring method or property. */
   public void declare(Type type, String source) {
-    classes.declare(type);
+    allowedClasses.declare(type);
     if (TypeNames.isSpecific(type)) {
-      encoding(type).sources.add(source);
+      getOrAddEncoding(type).declaredBy.add(source);
     }
   }
 
   /** Allows this cache to hold a class that was not declared, but that a caller reads or stores. */
   void allowClass(Class<?> type) {
     if (type != Object.class && type.getTypeParameters().length == 0) {
-      encoding(type);
+      getOrAddEncoding(type);
     }
     if (!Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
-      classes.allow(type);
+      allowedClasses.allow(type);
     }
   }
 
-  private Encoding encoding(Type type) {
+  private Encoding getOrAddEncoding(Type type) {
     return encodings.computeIfAbsent(TypeNames.of(type), name -> new Encoding(name, type));
   }
 
@@ -137,8 +137,8 @@ public final class ValueTypes implements Codec<Object> {
   void createCodecs() {
     if (codecs != null) {
       encodings.values().stream()
-          .filter(encoding -> !encoding.sources.isEmpty())
-          .forEach(Encoding::isUsable);
+          .filter(encoding -> !encoding.declaredBy.isEmpty())
+          .forEach(Encoding::tryCreateCodec);
     }
   }
 
@@ -167,7 +167,9 @@ public final class ValueTypes implements Codec<Object> {
   /** Copies a value that is already cached. Returns the value itself if it can't be copied. */
   Object copy(Object value) {
     try {
-      return usesJson() ? TreeReader.read(tree(value), classes) : decode(encodeExactly(value));
+      return usesJson()
+          ? TreeReader.read(tree(value), allowedClasses)
+          : decode(encodeExactly(value));
     } catch (RuntimeException | LinkageError e) {
       return value;
     }
@@ -188,7 +190,7 @@ public final class ValueTypes implements Codec<Object> {
   byte[] encodeExactly(Object value) {
     if (value instanceof Optional<?> optional) {
       byte[] inner = optional.isPresent() ? encodePlain(optional.get()) : new byte[0];
-      return ByteBuffer.allocate(1 + inner.length).put(OPTIONAL).put(inner).array();
+      return ByteBuffer.allocate(1 + inner.length).put(OPTIONAL_MARKER).put(inner).array();
     }
     return encodePlain(value);
   }
@@ -203,7 +205,7 @@ public final class ValueTypes implements Codec<Object> {
     for (Encoding encoding : encodingsFor(value)) {
       // Use only declared and basic types, because other instances may not know any other type
       // name.
-      if (!encoding.sources.isEmpty() || BASIC_TYPES.contains(encoding.raw)) {
+      if (!encoding.declaredBy.isEmpty() || BASIC_TYPES.contains(encoding.rawClass)) {
         byte[] payload =
             TreeWriter.hasReferences(tree)
                 ? null
@@ -213,7 +215,7 @@ public final class ValueTypes implements Codec<Object> {
         }
       }
     }
-    return fields.payload(fields.codec().encode(tree));
+    return fieldsEncoding.payload(fieldsEncoding.codec().encode(tree));
   }
 
   /**
@@ -250,11 +252,11 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   private List<?> tree(Object value) {
-    return TreeWriter.write(value, classes::allow);
+    return TreeWriter.write(value, allowedClasses::allow);
   }
 
   private Object verifiedCopy(Object value, List<?> tree) {
-    Object copy = TreeReader.read(tree, classes);
+    Object copy = TreeReader.read(tree, allowedClasses);
     if (!TreeWriter.sameContent(value, copy)) {
       throw new UnsupportedValueException("it changes when it is read back");
     }
@@ -264,8 +266,8 @@ public final class ValueTypes implements Codec<Object> {
   /** Returns the encodings whose type matches a value, with those of its exact class first. */
   private List<Encoding> encodingsFor(Object value) {
     return encodings.values().stream()
-        .filter(encoding -> encoding.raw.isInstance(value))
-        .sorted(Comparator.comparing(encoding -> encoding.raw != value.getClass()))
+        .filter(encoding -> encoding.rawClass.isInstance(value))
+        .sorted(Comparator.comparing(encoding -> encoding.rawClass != value.getClass()))
         .toList();
   }
 
@@ -281,7 +283,7 @@ public final class ValueTypes implements Codec<Object> {
             : "copying it throws " + cause.getClass().getName();
     String sources =
         encodingsFor(value).stream()
-            .flatMap(encoding -> encoding.sources.stream())
+            .flatMap(encoding -> encoding.declaredBy.stream())
             .sorted()
             .collect(Collectors.joining(", "));
     warnings.warnOnce(
@@ -297,7 +299,7 @@ public final class ValueTypes implements Codec<Object> {
 
   @Override
   public Object decode(byte[] payload) {
-    if (payload.length == 0 || payload[0] != OPTIONAL) {
+    if (payload.length == 0 || payload[0] != OPTIONAL_MARKER) {
       return decodePlain(payload);
     }
     return payload.length == 1
@@ -307,7 +309,7 @@ public final class ValueTypes implements Codec<Object> {
 
   private Object decodePlain(byte[] payload) {
     int end = 0;
-    while (end < payload.length && end < NAME_MAX && payload[end] != '\n') {
+    while (end < payload.length && end < MAX_TYPE_NAME_BYTES && payload[end] != '\n') {
       end++;
     }
     if (end == payload.length || payload[end] != '\n') {
@@ -315,7 +317,7 @@ public final class ValueTypes implements Codec<Object> {
     }
     String name = new String(payload, 0, end, UTF_8);
     byte[] body = Arrays.copyOfRange(payload, end + 1, payload.length);
-    if (name.equals(fields.name) && usesJson()) {
+    if (name.equals(fieldsEncoding.name) && usesJson()) {
       return decodeFields(body);
     }
     Encoding encoding = encodings.get(name);
@@ -328,7 +330,7 @@ public final class ValueTypes implements Codec<Object> {
 
   private Object decodeFields(byte[] body) {
     try {
-      return TreeReader.read((List<?>) fields.codec().decode(body), classes);
+      return TreeReader.read((List<?>) fieldsEncoding.codec().decode(body), allowedClasses);
     } catch (UnsupportedValueException e) {
       String message = "a stored value counts as a miss, because " + e.getMessage();
       warnings.warnOnce(message, message);
@@ -344,14 +346,14 @@ public final class ValueTypes implements Codec<Object> {
   private final class Encoding {
     private final String name;
     private final Type type;
-    private final Class<?> raw;
-    private final Set<String> sources = ConcurrentHashMap.newKeySet();
+    private final Class<?> rawClass;
+    private final Set<String> declaredBy = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Codec<Object> codec;
 
     Encoding(String name, Type type) {
       this.name = name;
       this.type = type;
-      this.raw = ResolvableType.forType(type).toClass();
+      this.rawClass = ResolvableType.forType(type).toClass();
     }
 
     @SuppressWarnings("unchecked") // only instances of the raw type are encoded
@@ -364,7 +366,7 @@ public final class ValueTypes implements Codec<Object> {
       return made;
     }
 
-    boolean isUsable() {
+    boolean tryCreateCodec() {
       try {
         codec();
         return true;

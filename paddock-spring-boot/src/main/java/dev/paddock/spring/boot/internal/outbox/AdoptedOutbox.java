@@ -123,7 +123,8 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
         put.enqueue(send);
       } else {
         put.enqueueEviction();
-        delayedPuts.hold(key, unfinished, executor(put), () -> put.enqueue(send), () -> undo(put));
+        delayedPuts.delayUntilDelivered(
+            key, unfinished, executor(put), () -> put.enqueue(send), () -> undo(put));
       }
     }
   }

@@ -42,9 +42,9 @@ import org.springframework.data.redis.util.ByteUtils;
  * <p>The payload of a clear that keeps some values also has their count, keys and digests. Such a
  * payload is only used in memory.
  *
- * @param kept the digests of the values that are to stay
+ * @param keptDigests the digests of the values that are to stay
  */
-record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
+record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigests) {
   private static final byte KEY = 'K';
   private static final byte PATTERN = 'C';
   private static final byte PUT = 'P';
@@ -65,17 +65,17 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   byte[] payload() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     if (range.isPattern()) {
-      out.write(kept.isEmpty() ? PATTERN : PATTERN_WITH_KEPT_KEYS);
+      out.write(keptDigests.isEmpty() ? PATTERN : PATTERN_WITH_KEPT_KEYS);
     } else {
-      out.write(kept.isEmpty() ? KEY : PUT);
+      out.write(keptDigests.isEmpty() ? KEY : PUT);
     }
     byte[] name = cache.getBytes(UTF_8);
     out.writeBytes(intBytes(name.length));
     out.writeBytes(name);
-    if (range.isPattern() && !kept.isEmpty()) {
-      out.writeBytes(intBytes(kept.size()));
+    if (range.isPattern() && !keptDigests.isEmpty()) {
+      out.writeBytes(intBytes(keptDigests.size()));
     }
-    kept.forEach(
+    keptDigests.forEach(
         (key, digest) -> {
           if (range.isPattern()) {
             out.writeBytes(intBytes(key.text().length()));
@@ -105,10 +105,10 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     StoreWriters writers = StoreWriters.of(store);
     for (AdoptedWrites writes : writers.of(cache)) {
       if (!range.isPattern()) {
-        if (kept.isEmpty() || !isKeptValue(range, writes.stored(range.bytes()))) {
+        if (keptDigests.isEmpty() || !isKeptValue(range, writes.readStoredValue(range.bytes()))) {
           writes.deleteNow(range);
         }
-      } else if (kept.isEmpty() || !writes.writer().isDirect()) {
+      } else if (keptDigests.isEmpty() || !writes.writer().isDirect()) {
         // The clear of a custom writer cannot leave anything out.
         writes.deleteNow(range);
       } else {
@@ -121,7 +121,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   void deliver(StoreWriters writers, FactoryRoute spare) {
     if (range.isPattern()) {
       clear(writers, spare, Set::of);
-    } else if (kept.isEmpty() || !holdsKeptValue(spare, range).join()) {
+    } else if (keptDigests.isEmpty() || !holdsKeptValue(spare, range).join()) {
       writers.deleterOn(spare, cache).evict(range).toCompletableFuture().join();
     }
   }
@@ -147,7 +147,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   /** Waits for pending puts, and returns the kept keys that still hold their expected values. */
   private Set<KeyRange> intactKeys(AdoptedWrites writes, FactoryRoute route) {
     Set<KeyRange> intactKeys = new HashSet<>();
-    for (Iterator<KeyRange> keys = kept.keySet().iterator(); keys.hasNext(); ) {
+    for (Iterator<KeyRange> keys = keptDigests.keySet().iterator(); keys.hasNext(); ) {
       Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();
       while (keys.hasNext() && reads.size() < READ_BATCH) {
         KeyRange key = keys.next();
@@ -170,7 +170,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   }
 
   private boolean isKeptValue(KeyRange key, byte @Nullable [] stored) {
-    return stored != null && Arrays.equals(digest(stored), kept.get(key));
+    return stored != null && Arrays.equals(digest(stored), keptDigests.get(key));
   }
 
   private static byte[] intBytes(int value) {

@@ -64,12 +64,12 @@ final class ChangeTracker {
 
   /** Creates the change log and finds out whether Redis permits it, before any value is checked. */
   void prepare() {
-    Workers.awaitQuietly(touch(), START_WAIT);
+    Workers.awaitQuietly(keepLogAlive(), START_WAIT);
   }
 
   /** Keeps the change log from expiring, because a new log would reject all earlier values. */
-  CompletableFuture<?> touch() {
-    return log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY, null);
+  CompletableFuture<?> keepLogAlive() {
+    return log.isUnchanged(List.of(cacheSubject("")), 0, ChangeLog.ANONYMOUS_WRITER, null);
   }
 
   boolean isAvailable() {
@@ -81,11 +81,13 @@ final class ChangeTracker {
     if (custom == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
       return log.record(
-          oneKey ? ofKey(invalidation) : ofCache(invalidation.cache()), writer, invalidation);
+          oneKey ? keySubject(invalidation) : cacheSubject(invalidation.cache()),
+          writer,
+          invalidation);
     }
     AdoptedRow row = AdoptedRow.of(custom);
     return log.record(
-        row.range().isPattern() ? ofCache(row.cache()) : subject('K', row.range().bytes()),
+        row.range().isPattern() ? cacheSubject(row.cache()) : subject('K', row.range().bytes()),
         writer,
         invalidation);
   }
@@ -116,7 +118,8 @@ final class ChangeTracker {
 
   /** Returns the log's identifier for a key, or for the whole cache if the key is null. */
   ByteBuffer subjectOf(String name, Cache<Object, ?> engine, @Nullable Object key) {
-    return ByteBuffer.wrap(key == null ? ofCache(name) : ofKey(invalidator.ofKey(engine, key)));
+    return ByteBuffer.wrap(
+        key == null ? cacheSubject(name) : keySubject(invalidator.ofKey(engine, key)));
   }
 
   /** Logs a change without waiting. If that fails, this process treats values as outdated. */
@@ -140,14 +143,14 @@ final class ChangeTracker {
       long writer,
       boolean aged) {
     Invalidation target = invalidator.ofKey(engine, key);
-    List<byte[]> subjects = List.of(ofKey(target), ofCache(name));
+    List<byte[]> subjects = List.of(keySubject(target), cacheSubject(name));
     long since = invalidator.environment().nanoTime() - (System.nanoTime() - sinceNanos);
     return new StalenessCheck() {
       @Override
       public CompletableFuture<Boolean> isCurrent() {
         CompletableFuture<Boolean> unchanged = log.isUnchanged(subjects, since, writer, target);
         // Without the change log, Paddock's own manager must not store what a transaction loads.
-        return adoptedDeleter == null && writer == ChangeLog.NOBODY && aged
+        return adoptedDeleter == null && writer == ChangeLog.ANONYMOUS_WRITER && aged
             ? unchanged.thenApply(current -> current && log.isAvailable())
             : unchanged;
       }
@@ -159,11 +162,11 @@ final class ChangeTracker {
     };
   }
 
-  private byte[] ofKey(Invalidation key) {
+  private byte[] keySubject(Invalidation key) {
     return subject('K', adoptedDeleter != null ? key.subject() : key.target().bytes());
   }
 
-  private static byte[] ofCache(String name) {
+  private static byte[] cacheSubject(String name) {
     return subject('C', name.getBytes(UTF_8));
   }
 

@@ -16,25 +16,26 @@ import java.util.concurrent.Executor;
  * because the key has already been evicted.
  */
 final class DelayedPuts {
-  private static final int MAX_HELD = 10_000;
+  private static final int MAX_DELAYED_PUTS = 10_000;
 
-  private final Map<KeyRange, Object> held = new ConcurrentHashMap<>();
+  private final Map<KeyRange, Object> tokenByKey = new ConcurrentHashMap<>();
 
-  void hold(KeyRange key, OutboxDeliveries until, Executor executor, Runnable put, Runnable undo) {
-    if (held.size() >= MAX_HELD) {
+  void delayUntilDelivered(
+      KeyRange key, OutboxDeliveries until, Executor executor, Runnable put, Runnable undo) {
+    if (tokenByKey.size() >= MAX_DELAYED_PUTS) {
       return;
     }
     Object token = new Object();
-    held.put(key, token);
+    tokenByKey.put(key, token);
     until.runAfterDeliveries(
         () -> {
-          if (!token.equals(held.get(key))) {
+          if (!token.equals(tokenByKey.get(key))) {
             return;
           }
           try {
             put.run();
           } finally {
-            if (!held.remove(key, token)) {
+            if (!tokenByKey.remove(key, token)) {
               // A later write may have begun just before the put.
               undo.run();
             }
@@ -46,9 +47,9 @@ final class DelayedPuts {
   /** Discards the delayed puts in a range. Call it before a write of that range begins. */
   void drop(KeyRange range) {
     if (!range.isPattern()) {
-      held.remove(range);
-    } else if (!held.isEmpty()) {
-      held.keySet().removeIf(range.matcher());
+      tokenByKey.remove(range);
+    } else if (!tokenByKey.isEmpty()) {
+      tokenByKey.keySet().removeIf(range.matcher());
     }
   }
 }

@@ -18,34 +18,34 @@ import org.jspecify.annotations.Nullable;
 /** Delivers rows through the engine of their caches. */
 final class EngineDelivery implements DeliveryRoute {
 
-  private final ChangeTracker changes;
-  private final @Nullable AdoptedStore adopted;
+  private final ChangeTracker changeTracker;
+  private final @Nullable AdoptedStore adoptedStore;
   private final @Nullable SpareDelivery spare;
   private final @Nullable ScriptlessDelivery scriptless;
   private final DeliveryGate gate;
 
   EngineDelivery(
-      ChangeTracker changes,
-      @Nullable AdoptedStore adopted,
+      ChangeTracker changeTracker,
+      @Nullable AdoptedStore adoptedStore,
       @Nullable SpareDelivery spare,
       DeliveryGate gate) {
     this.gate = gate;
-    this.changes = changes;
-    this.adopted = adopted;
+    this.changeTracker = changeTracker;
+    this.adoptedStore = adoptedStore;
     this.spare = spare;
-    this.scriptless = adopted == null ? null : new ScriptlessDelivery(adopted);
+    this.scriptless = adoptedStore == null ? null : new ScriptlessDelivery(adoptedStore);
   }
 
   @Override
   public Invalidator invalidator() {
-    return changes.invalidator();
+    return changeTracker.invalidator();
   }
 
   /** Returns true for a clear, and for a custom writer, which may keep a key on any shard. */
   @Override
   public boolean spansShards(byte[] custom) {
-    return adopted == null
-        || StoreWriters.of(adopted).hasCustomWriter()
+    return adoptedStore == null
+        || StoreWriters.of(adoptedStore).hasCustomWriter()
         || AdoptedRow.of(custom).range().isPattern();
   }
 
@@ -64,25 +64,27 @@ final class EngineDelivery implements DeliveryRoute {
   @Override
   public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    return changes.record(invalidation, custom, writer);
+    return changeTracker.record(invalidation, custom, writer);
   }
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
-    return changes.send(invalidation, () -> send(invalidation));
+    return changeTracker.send(invalidation, () -> send(invalidation));
   }
 
   @Override
   public void deliver(String cache, byte[] payload) {
-    if (adopted == null) {
+    if (adoptedStore == null) {
       throw new IllegalStateException("this outbox has no adopted caches");
     }
-    AdoptedRow.of(payload).deliver(adopted);
+    AdoptedRow.of(payload).deliver(adoptedStore);
   }
 
   @Override
   public byte @Nullable [] replacementPayload(Invalidation invalidation, byte @Nullable [] custom) {
-    return adopted == null ? null : OwnPuts.payloadKeepingPuts(adopted, invalidation, custom);
+    return adoptedStore == null
+        ? null
+        : OwnPuts.payloadKeepingPuts(adoptedStore, invalidation, custom);
   }
 
   @Override

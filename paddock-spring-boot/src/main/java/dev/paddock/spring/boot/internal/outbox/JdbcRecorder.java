@@ -35,25 +35,29 @@ final class JdbcRecorder implements OutboxRecorder {
 
   private static final Log log = Logs.of(JdbcRecorder.class);
   private static final int MAX_WARNINGS = 100;
-  private static final String UNBOUND =
+  private static final String NO_BOUND_CONNECTION_REASON =
       "Spring has bound no connection of the outbox's DataSource to it. That happens under JTA,"
           + " and on a database that paddock.outbox.other-data-sources does not list.";
-  private static final String UNWRITABLE =
+  private static final String UNWRITABLE_TABLE_REASON =
       "its database is read-only, lacks the outbox table, or does not grant INSERT on it.";
 
   private final Relays relays;
   private final List<DataSource> sources;
-  private final ChangeTracker changes;
+  private final ChangeTracker changeTracker;
   private final long startNanos = System.nanoTime();
 
   /** The names of the transactions that have already caused a warning, shared by all recorders. */
-  private final Set<String> warned;
+  private final Set<String> warnedTransactions;
 
-  JdbcRecorder(Relays relays, List<DataSource> sources, ChangeTracker changes, Set<String> warned) {
+  JdbcRecorder(
+      Relays relays,
+      List<DataSource> sources,
+      ChangeTracker changeTracker,
+      Set<String> warnedTransactions) {
     this.relays = relays;
     this.sources = sources;
-    this.changes = changes;
-    this.warned = warned;
+    this.changeTracker = changeTracker;
+    this.warnedTransactions = warnedTransactions;
   }
 
   @Override
@@ -70,11 +74,11 @@ final class JdbcRecorder implements OutboxRecorder {
     if (inserted != early || !checksValues()) {
       return;
     }
-    ByteBuffer subject = changes.subjectOf(name, engine, key == null ? null : key.get());
+    ByteBuffer subject = changeTracker.subjectOf(name, engine, key == null ? null : key.get());
     if (early) {
       ExpectedEvictions.add(subject);
     } else if (!ExpectedEvictions.contains(subject)) {
-      changes.recordInBackground(subject, Thread.currentThread().getId());
+      changeTracker.recordInBackground(subject, Thread.currentThread().getId());
     }
   }
 
@@ -88,10 +92,10 @@ final class JdbcRecorder implements OutboxRecorder {
     if (relays.isClosed()) {
       return false;
     }
-    OutboxRows.onChange();
+    OutboxRows.markCachesChanged();
     boolean inserted = false;
     boolean readOnly = false;
-    String reason = UNBOUND;
+    String reason = NO_BOUND_CONNECTION_REASON;
     for (DataSource source :
         sources.stream()
             .map(JdbcRecorder::findBoundSource)
@@ -108,7 +112,7 @@ final class JdbcRecorder implements OutboxRecorder {
         Connection connection = DataSourceUtils.getConnection(source);
         if (!connection.getAutoCommit()) {
           inserted |= rows.insert(relays, source, connection, row);
-          reason = UNWRITABLE;
+          reason = UNWRITABLE_TABLE_REASON;
         }
       } catch (SQLException e) {
         throw rows.fail(e);
@@ -124,7 +128,7 @@ final class JdbcRecorder implements OutboxRecorder {
     String name =
         Objects.toString(
             TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
-    if (warned.size() < MAX_WARNINGS && warned.add(name)) {
+    if (warnedTransactions.size() < MAX_WARNINGS && warnedTransactions.add(name)) {
       log.warn(
           "The outbox has no row for transaction "
               + name
@@ -145,13 +149,15 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public boolean checksValues() {
-    return changes.isAvailable() && !relays.isClosed();
+    return changeTracker.isAvailable() && !relays.isClosed();
   }
 
   @Override
   public @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
-    Long began = checksValues() ? TransactionStart.earliest(startNanos, true) : null;
-    return began == null ? null : changes.check(name, engine, key, began, ChangeLog.NOBODY, true);
+    Long began = checksValues() ? TransactionStart.earliestStartNanos(startNanos, true) : null;
+    return began == null
+        ? null
+        : changeTracker.check(name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
   }
 
   @Override
@@ -162,7 +168,8 @@ final class JdbcRecorder implements OutboxRecorder {
     }
     WriteIntent intent = WriteIntent.current();
     OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.ownerOfCurrentPut();
-    Long began = TransactionStart.earliest(startNanos, intent == WriteIntent.FILL && call != null);
+    Long began =
+        TransactionStart.earliestStartNanos(startNanos, intent == WriteIntent.FILL && call != null);
     if (call != null) {
       began = TransactionStart.earlier(began, call.startNanos);
     }
@@ -171,9 +178,9 @@ final class JdbcRecorder implements OutboxRecorder {
     // those values may have been read first.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
-            ? ChangeLog.NOBODY
+            ? ChangeLog.ANONYMOUS_WRITER
             : (call == null ? Thread.currentThread() : call.thread).getId();
-    return changes.check(
+    return changeTracker.check(
         name, engine, key, began == null ? System.nanoTime() : began, writer, began != null);
   }
 }

@@ -20,30 +20,32 @@ import org.springframework.util.ReflectionUtils;
  * with open-in-view it outlives its transactions.
  */
 final class JpaSessions {
-  private static final Map<Object, Long> OPENED = Collections.synchronizedMap(new WeakHashMap<>());
+  private static final Map<Object, Long> OPENED_AT_NANOS =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   /** The getters that unwrap a thread-bound resource to its JPA session. Empty without JPA. */
-  private static final List<Method> UNWRAP = unwrap();
+  private static final List<Method> SESSION_GETTERS = findSessionGetters();
 
   private JpaSessions() {}
 
   /** Records when sessions are opened, if the bean is Spring's FactoryBean for JPA. */
   static void trackSessions(Object bean) {
-    SpringInternals.onEntityManager(bean, session -> OPENED.put(session, System.nanoTime()));
+    SpringInternals.onEntityManager(
+        bean, session -> OPENED_AT_NANOS.put(session, System.nanoTime()));
   }
 
   /** Returns when the oldest session that is bound to this thread was opened, if that is known. */
   @SuppressWarnings("ReferenceEquality") // Identity shows whether the resource was unwrapped.
-  static @Nullable Long earliest() {
+  static @Nullable Long earliestOpenNanos() {
     Long earliest = null;
     for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
       Object session = resource;
-      for (Method step : UNWRAP) {
+      for (Method step : SESSION_GETTERS) {
         if (step.getDeclaringClass().isInstance(session)) {
           session = ReflectionUtils.invokeMethod(step, session);
         }
       }
-      Long opened = session == resource ? null : OPENED.get(session);
+      Long opened = session == resource ? null : OPENED_AT_NANOS.get(session);
       if (opened != null) {
         earliest = TransactionStart.earlier(earliest, opened);
       }
@@ -51,7 +53,7 @@ final class JpaSessions {
     return earliest;
   }
 
-  private static List<Method> unwrap() {
+  private static List<Method> findSessionGetters() {
     try {
       return List.of(
           method("EntityManagerHolder", "getEntityManager"),

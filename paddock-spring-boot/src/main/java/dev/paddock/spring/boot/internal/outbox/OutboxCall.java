@@ -47,11 +47,11 @@ import org.springframework.util.ObjectUtils;
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
-  private static final ThreadLocal<@Nullable OutboxCall> UPDATING = new ThreadLocal<>();
-  private static final Set<Method> WARNED =
+  private static final ThreadLocal<@Nullable OutboxCall> CURRENT_PUT_OWNER = new ThreadLocal<>();
+  private static final Set<Method> WARNED_METHODS =
       Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
   private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
-  private static final int MAX_POSTPONED = 1_000;
+  private static final int MAX_POSTPONED_CLEARS = 1_000;
   private static final Log log = Logs.of(OutboxCall.class);
 
   static final CallObserver OBSERVER =
@@ -62,15 +62,15 @@ final class OutboxCall {
         }
 
         @Override
-        public void update(CachedCall call, Cache cache, Object key, Runnable put) {
+        public void runCachePut(CachedCall call, Cache cache, Object key, Runnable put) {
           OutboxRows rows = OutboxRows.current();
           int before = rows == null ? 0 : rows.count();
-          OutboxCall outer = UPDATING.get();
-          UPDATING.set((OutboxCall) call.observation());
+          OutboxCall outer = CURRENT_PUT_OWNER.get();
+          CURRENT_PUT_OWNER.set((OutboxCall) call.observerState());
           try {
             put.run();
           } finally {
-            UPDATING.set(outer);
+            CURRENT_PUT_OWNER.set(outer);
           }
           if (rows != null && rows.count() == before) {
             // A transaction-aware cache has deferred the put.
@@ -93,7 +93,7 @@ final class OutboxCall {
   private boolean capturingResult;
   private boolean hasResult;
   private @Nullable Object result;
-  private boolean lackedKey;
+  private boolean keyUnknownAtCommit;
 
   private OutboxCall(CachedCall call) {
     this.call = call;
@@ -103,7 +103,7 @@ final class OutboxCall {
     OutboxRows.awaitDeliveriesIfReleased();
     OutboxCall frame = new OutboxCall(call);
     CURRENT.set(frame);
-    call.observation(frame);
+    call.observerState(frame);
     try {
       Object returned = execution.invoke();
       frame.finish();
@@ -113,11 +113,11 @@ final class OutboxCall {
       if (!CacheTransaction.isActive()) {
         ExpectedEvictions.clear();
       } else if (frame.evictsOrPuts()) {
-        OutboxRows.onChange();
+        OutboxRows.markCachesChanged();
       }
       OutboxDeliveries.start(frame.postponedClears);
       if (frame.refill != null) {
-        frame.refill.finish();
+        frame.refill.runDeferredClears();
       }
       OutboxRows.awaitDeliveriesIfReleased();
     }
@@ -177,7 +177,7 @@ final class OutboxCall {
 
   /** Returns the call whose result this thread is putting, even if that call has returned. */
   static @Nullable OutboxCall ownerOfCurrentPut() {
-    OutboxCall updating = UPDATING.get();
+    OutboxCall updating = CURRENT_PUT_OWNER.get();
     return updating != null ? updating : CURRENT.get();
   }
 
@@ -187,7 +187,7 @@ final class OutboxCall {
       // Spring evicts when the result completes, which may be on another thread.
       recordOperations(rows, false);
     }
-    if (lackedKey && WARNED.add(call.method())) {
+    if (keyUnknownAtCommit && WARNED_METHODS.add(call.method())) {
       log.warn(
           "The outbox does not cover "
               + ClassUtils.getQualifiedMethodName(call.method())
@@ -196,7 +196,7 @@ final class OutboxCall {
     if (!sawCommit
         && changesCoveredCache()
         && OutboxRows.current() == null
-        && WARNED.add(call.method())) {
+        && WARNED_METHODS.add(call.method())) {
       log.warn(
           "The outbox has no row for a call of "
               + ClassUtils.getQualifiedMethodName(call.method())
@@ -207,8 +207,8 @@ final class OutboxCall {
   private boolean changesCoveredCache() {
     for (Operation operation : call.operations()) {
       if (!operation.isCacheable()
-          && !WARNED.contains(call.method())
-          && operation.caches().stream().anyMatch(OutboxCall::isCovered)) {
+          && !WARNED_METHODS.contains(call.method())
+          && operation.caches().stream().anyMatch(OutboxCall::isCoveredByOutbox)) {
         return true;
       }
     }
@@ -251,7 +251,7 @@ final class OutboxCall {
 
   private void postpone(OutboxTransaction committed) {
     postponedClears.add(committed);
-    if (postponedClears.size() >= MAX_POSTPONED) {
+    if (postponedClears.size() >= MAX_POSTPONED_CLEARS) {
       deliverPostponed();
     }
   }
@@ -262,7 +262,7 @@ final class OutboxCall {
   }
 
   private void recordOperations(OutboxRows rows, boolean postponeClears) {
-    lackedKey = false;
+    keyUnknownAtCommit = false;
     for (Operation operation : call.operations()) {
       if (operation.getOperation() instanceof CacheEvictOperation evict) {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
@@ -291,7 +291,7 @@ final class OutboxCall {
     }
     Object key = allEntries ? null : keyOf(operation, value);
     if (key == null && !allEntries) {
-      lackedKey = true;
+      keyUnknownAtCommit = true;
     } else {
       operation.caches().forEach(cache -> record(cache, key));
     }
@@ -325,7 +325,7 @@ final class OutboxCall {
    * Records a key's eviction, or a clear, through the cache's decorators, which may change keys.
    */
   static void record(Cache cache, @Nullable Object key) {
-    if (isCovered(cache)) {
+    if (isCoveredByOutbox(cache)) {
       try {
         WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
       } catch (RuntimeException e) {
@@ -342,7 +342,7 @@ final class OutboxCall {
     }
   }
 
-  private static boolean isCovered(Cache cache) {
+  private static boolean isCoveredByOutbox(Cache cache) {
     Object backend = Protection.nativeCache(cache);
     return backend instanceof dev.paddock.Cache
         || AdoptedWriter.isAdopted(backend)

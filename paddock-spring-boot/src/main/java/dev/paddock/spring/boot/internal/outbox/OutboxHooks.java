@@ -131,7 +131,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
         }
         Cache cache = null;
         List<@Nullable Object> arguments = new ArrayList<>();
-        for (SpringInternals.Reference field : SpringInternals.references(callback)) {
+        for (SpringInternals.FieldReference field : SpringInternals.fieldReferences(callback)) {
           Object value = field.get();
           if (field.type() == Object.class) {
             arguments.add(value);

@@ -54,7 +54,7 @@ final class OutboxRows extends OncePerTransaction {
   /** The number of rollback steps registered before each savepoint; absent means 0. */
   private final Map<Object, Integer> savepoints = new WeakHashMap<>();
 
-  private Map<Destination, OutboxTransaction> target = transactions;
+  private Map<Destination, OutboxTransaction> insertTargets = transactions;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   private @Nullable OutboxRows outer;
   private @Nullable List<Object> resourcesAtSuspension;
@@ -62,7 +62,7 @@ final class OutboxRows extends OncePerTransaction {
   private int count;
 
   /** Whether rows are buffered until {@link #insertDeferred}. */
-  private boolean deferring;
+  private boolean defersInserts;
 
   /** Whether the commit is done. Spring still reports an active transaction in its callbacks. */
   private boolean committed;
@@ -113,9 +113,9 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /** Returns the open transactions in which this thread can read and write now. */
-  static List<OutboxRows> reachable() {
+  static List<OutboxRows> usableTransactions() {
     List<OutboxRows> open = activeAndSuspended();
-    open.removeIf(each -> !each.isReachable());
+    open.removeIf(each -> !each.isUsable());
     return open;
   }
 
@@ -123,7 +123,7 @@ final class OutboxRows extends OncePerTransaction {
    * Returns whether the transaction is active, or suspended with its connection still bound. Other
    * resources are ignored, because they may stay bound across transactions.
    */
-  private boolean isReachable() {
+  private boolean isUsable() {
     return resourcesAtSuspension == null
         || TransactionSynchronizationManager.getResourceMap().values().stream()
             .filter(ConnectionHolder.class::isInstance)
@@ -158,29 +158,29 @@ final class OutboxRows extends OncePerTransaction {
   boolean insert(Relays relays, DataSource source, Connection connection, OutboxRecorder.Row row)
       throws SQLException {
     Destination destination = new Destination(relays, source);
-    OutboxTransaction transaction = target.get(destination);
+    OutboxTransaction transaction = insertTargets.get(destination);
     if (transaction == null) {
       Outbox outbox = relays.outboxOf(connection);
       if (outbox == null) {
         return false;
       }
       transaction = outbox.on(connection).deferInserts();
-      target.put(destination, transaction);
+      insertTargets.put(destination, transaction);
     }
     row.insert(transaction);
-    if (!deferring) {
+    if (!defersInserts) {
       transaction.flush();
     }
     count++;
     return true;
   }
 
-  static void onChange() {
-    reachable().forEach(rows -> rows.hasChangedCaches = true);
+  static void markCachesChanged() {
+    usableTransactions().forEach(rows -> rows.hasChangedCaches = true);
   }
 
   static void onRollback(Runnable step) {
-    for (OutboxRows rows : reachable()) {
+    for (OutboxRows rows : usableTransactions()) {
       if (rows.ifWritable() != null && (rows.hasChangedCaches || OutboxCall.isInsideEvictOrPut())) {
         rows.rollbackSteps.add(step);
       }
@@ -224,13 +224,13 @@ final class OutboxRows extends OncePerTransaction {
    * block every other writer.
    */
   void deferInserts() {
-    deferring = true;
+    defersInserts = true;
   }
 
   /** Inserts the rows, or throws to prevent the commit. Later rows are inserted immediately. */
   void insertDeferred() {
     beforeCommit(false);
-    deferring = false;
+    defersInserts = false;
     try {
       for (OutboxTransaction transaction : transactions.values()) {
         transaction.flush();
@@ -247,12 +247,12 @@ final class OutboxRows extends OncePerTransaction {
 
   /** Records rows that are handed to a receiver after the commit, instead of being delivered. */
   void postpone(Runnable recording, Consumer<OutboxTransaction> receiver) {
-    target = new LinkedHashMap<>();
-    postponed.add(new Postponed(target, receiver));
+    insertTargets = new LinkedHashMap<>();
+    postponed.add(new Postponed(insertTargets, receiver));
     try {
       recording.run();
     } finally {
-      target = transactions;
+      insertTargets = transactions;
     }
   }
 

@@ -77,8 +77,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
-  private final List<AdoptedStore> replaced = new CopyOnWriteArrayList<>();
-  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  private final List<AdoptedStore> replacedStores = new CopyOnWriteArrayList<>();
+  private final Set<String> warnedTransactions = ConcurrentHashMap.newKeySet();
   private final DeliveryGate gate = new DeliveryGate();
   private volatile boolean running;
   private volatile boolean closed;
@@ -165,7 +165,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
     for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
       if (aspect instanceof ProtectingCacheInterceptor interceptor) {
-        interceptor.observe(OutboxCall.OBSERVER);
+        interceptor.setObserver(OutboxCall.OBSERVER);
       } else {
         log.warn(
             "With "
@@ -208,15 +208,15 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
         && old != null
         && (FactoryStores.isStopped(old.factory()) || (running && store.readsOnePrimary()))) {
       groups.remove(name);
-      earlier.relays.handOver();
+      earlier.relays.stopForReplacement();
       earlier.close();
-      replaced.add(old);
+      replacedStores.add(old);
     }
-    for (AdoptedStore each : List.copyOf(replaced)) {
+    for (AdoptedStore each : List.copyOf(replacedStores)) {
       if (FactoryStores.isStopped(each.factory())) {
         // Detach the outbox, so that this store is closed like any other of a stopped factory.
         StoreWriters.of(each).decorate(WriteDecorator.NONE);
-        replaced.remove(each);
+        replacedStores.remove(each);
       }
     }
   }
@@ -229,7 +229,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
         return name;
       }
     }
-    RedisStandaloneConfiguration server = FactoryStores.standalone(factory);
+    RedisStandaloneConfiguration server = FactoryStores.standaloneConfiguration(factory);
     return server != null
         ? DigestUtils.md5DigestAsHex(
             (server.getHostName() + ":" + server.getPort() + "/" + server.getDatabase())
@@ -257,7 +257,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
                     label == null ? name : name + "@" + label,
                     build(Outbox.newBuilder(name, source, paddock).customHandler(route), table)),
             () -> {
-              var unused = changes.touch();
+              var unused = changes.keepLogAlive();
             });
     try {
       relays.start();
@@ -266,7 +266,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
     groups.put(name, new Group(relays, adopted, spare));
     changes.prepare();
-    return new JdbcRecorder(relays, List.copyOf(tables.sources().values()), changes, warned);
+    return new JdbcRecorder(
+        relays, List.copyOf(tables.sources().values()), changes, warnedTransactions);
   }
 
   private Outbox build(Outbox.Builder builder, String table) {

@@ -33,7 +33,7 @@ final class OwnPuts {
   /** The SHA-256 digest of each value that was put, by cache engine and key. */
   private final Map<Object, Map<KeyRange, byte[]>> digests = new HashMap<>();
 
-  private final Set<Object> cleared = new HashSet<>();
+  private final Set<Object> clearedEngines = new HashSet<>();
 
   static void add(AdoptedCache cache, byte[] key, byte[] value) {
     List<OwnPuts> owners = Refill.putsOfThisThread();
@@ -42,7 +42,7 @@ final class OwnPuts {
       owners.add(rows.puts);
     }
     for (OwnPuts puts : owners) {
-      Map<KeyRange, byte[]> own = puts.of(cache);
+      Map<KeyRange, byte[]> own = puts.digestsOf(cache);
       own.remove(KeyRange.key(key));
       if (own.size() < MAX_PER_CACHE) {
         own.put(KeyRange.key(key), AdoptedRow.digest(value));
@@ -57,7 +57,7 @@ final class OwnPuts {
   static void drop(AdoptedCache cache, KeyRange range) {
     OutboxRows current = OutboxRows.current();
     if (current != null && range.isPattern()) {
-      current.puts.cleared.add(cache.engine());
+      current.puts.clearedEngines.add(cache.engine());
     }
     boolean earlier = current != null && current.recordsEarlierEviction;
     List<OwnPuts> owners = earlier ? new ArrayList<>() : Refill.putsOfThisThread();
@@ -66,19 +66,20 @@ final class OwnPuts {
         .forEach(rows -> owners.add(rows.puts));
     for (OwnPuts puts : owners) {
       if (range.isPattern()) {
-        puts.of(cache).keySet().removeIf(range.matcher());
+        puts.digestsOf(cache).keySet().removeIf(range.matcher());
       } else {
-        puts.of(cache).remove(range);
+        puts.digestsOf(cache).remove(range);
       }
     }
   }
 
-  Map<KeyRange, byte[]> of(AdoptedCache cache) {
+  Map<KeyRange, byte[]> digestsOf(AdoptedCache cache) {
     return digests.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
   }
 
   boolean hasPutsAfterClear() {
-    return cleared.stream().anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
+    return clearedEngines.stream()
+        .anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
   }
 
   /** Returns a payload that keeps the transaction's own puts, or null if the row covers none. */

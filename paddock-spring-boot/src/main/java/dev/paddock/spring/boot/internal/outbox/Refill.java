@@ -36,7 +36,7 @@ final class Refill {
   }
 
   boolean hasPutsIn(AdoptedCache cache) {
-    return !puts.of(cache).isEmpty();
+    return !puts.digestsOf(cache).isEmpty();
   }
 
   /** Defers a clear to the end of the method and returns true, if there are values to keep. */
@@ -48,13 +48,13 @@ final class Refill {
     return keeps;
   }
 
-  void finish() {
+  void runDeferredClears() {
     for (Clear clear : deferredClears) {
       // Background puts may still be waiting for earlier deliveries.
       OutboxDeliveries.await();
       AdoptedCache cache = clear.writes.cache();
       try {
-        new AdoptedRow(cache.name(), clear.range, puts.of(cache))
+        new AdoptedRow(cache.name(), clear.range, puts.digestsOf(cache))
             .deliver(clear.writes.writer().store());
       } catch (RuntimeException e) {
         // The application did not ask for this second clear, so it must not get the exception.

@@ -66,10 +66,10 @@ final class Relays {
 
   private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
   private final Map<List<Object>, Outbox> relayedTables = new ConcurrentHashMap<>();
-  private final Set<List<Object>> unwritable = ConcurrentHashMap.newKeySet();
+  private final Set<List<Object>> unwritableTables = ConcurrentHashMap.newKeySet();
   private final Set<Location> locationsRejectingInserts = ConcurrentHashMap.newKeySet();
   private final Set<Location> writtenLocations = ConcurrentHashMap.newKeySet();
-  private final Set<Object> reported = ConcurrentHashMap.newKeySet();
+  private final Set<Object> warnedSubjects = ConcurrentHashMap.newKeySet();
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
   private volatile @Nullable Outbox firstOutbox;
 
@@ -254,7 +254,7 @@ final class Relays {
                   + label
                   + ". After a restart its rows have none until the next write there, unless paddock.outbox.schemas lists it.");
         }
-      } else if (!reported.contains(location)
+      } else if (!warnedSubjects.contains(location)
           && !isDefaultSchema(database, schema)
           && database.hasRows(table, name)) {
         warnOnce(
@@ -279,7 +279,7 @@ final class Relays {
       throws SQLException {
     boolean written = writtenLocations.contains(location);
     List<Object> id = List.of(database.source(), location);
-    if (relayedTables.containsKey(id) || (unwritable.contains(id) && !written)) {
+    if (relayedTables.containsKey(id) || (unwritableTables.contains(id) && !written)) {
       return;
     }
     if (relayedTables.size() < MAX_TABLES && database.canWrite(table)) {
@@ -291,7 +291,7 @@ final class Relays {
           unqualifiedOutbox == null && table.equals(tables.table) ? outbox : unqualifiedOutbox;
       return;
     }
-    unwritable.add(id);
+    unwritableTables.add(id);
     if (!database.canInsert(table)) {
       locationsRejectingInserts.add(location);
       if (database.schemas().isEmpty() && !database.canRead(table)) {
@@ -312,7 +312,7 @@ final class Relays {
   }
 
   private void warnOnce(Object subject, String text) {
-    if (reported.size() < 2 * MAX_TABLES && reported.add(subject)) {
+    if (warnedSubjects.size() < 2 * MAX_TABLES && warnedSubjects.add(subject)) {
       log.warn("Outbox " + name + " " + text);
     }
   }
@@ -322,7 +322,7 @@ final class Relays {
   }
 
   /** Stops these relays because new ones replace them. Transactions can still insert rows. */
-  void handOver() {
+  void stopForReplacement() {
     replaced = true;
     close();
     relayedTables.values().forEach(Outbox::close);

@@ -25,8 +25,9 @@ import java.util.stream.Stream;
 /** Delivers the rows of adopted caches with plain commands, where Redis runs no scripts. */
 final class ScriptlessDelivery {
   private final AdoptedStore store;
-  private volatile boolean needed;
-  private volatile CompletableFuture<Generation> latest = completedFuture(Generation.UNKNOWN);
+  private volatile boolean scriptsRefused;
+  private volatile CompletableFuture<Generation> latestGeneration =
+      completedFuture(Generation.UNKNOWN);
 
   ScriptlessDelivery(AdoptedStore store) {
     this.store = store;
@@ -34,7 +35,7 @@ final class ScriptlessDelivery {
 
   /** Returns whether Redis refused the script that identifies the server before each delivery. */
   boolean isNeeded() {
-    return needed;
+    return scriptsRefused;
   }
 
   CompletionStage<Generation> generation(CompletionStage<Generation> byScript) {
@@ -42,11 +43,14 @@ final class ScriptlessDelivery {
         .whenComplete(
             (read, failure) -> {
               if (failure == null || RedisDeleter.refusesScripts(failure)) {
-                needed = failure != null;
+                scriptsRefused = failure != null;
               }
             })
         .exceptionallyCompose(
-            failure -> RedisDeleter.refusesScripts(failure) ? info() : failedFuture(failure));
+            failure ->
+                RedisDeleter.refusesScripts(failure)
+                    ? readGenerationFromInfo()
+                    : failedFuture(failure));
   }
 
   CompletionStage<?> evict(byte[] key) {
@@ -54,9 +58,9 @@ final class ScriptlessDelivery {
   }
 
   /** Reads the server's {@link Generation} with INFO. Concurrent deliveries share one command. */
-  private CompletionStage<Generation> info() {
-    if (latest.isDone() && store.readsOnePrimary()) {
-      latest =
+  private CompletionStage<Generation> readGenerationFromInfo() {
+    if (latestGeneration.isDone() && store.readsOnePrimary()) {
+      latestGeneration =
           store
               .route()
               .<Properties>send(
@@ -70,7 +74,7 @@ final class ScriptlessDelivery {
                           ? failedFuture(failure)
                           : completedFuture(Generation.UNKNOWN));
     }
-    return latest;
+    return latestGeneration;
   }
 
   /** Derives a {@link Generation} from the run and replication IDs, as the Lua script does. */

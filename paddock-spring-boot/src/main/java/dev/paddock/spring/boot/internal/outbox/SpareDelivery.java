@@ -41,7 +41,8 @@ final class SpareDelivery implements DeliveryRoute {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration CONNECT_WAIT = Duration.ofSeconds(2);
 
-  private record Spare(SpareRoute connection, Paddock engine, ChangeTracker changes, Probe probe) {}
+  private record Spare(
+      SpareRoute connection, Paddock engine, ChangeTracker changeTracker, Probe probe) {}
 
   /** Checks whether a route responds, with at most one command in flight. */
   private static final class Probe {
@@ -172,18 +173,18 @@ final class SpareDelivery implements DeliveryRoute {
 
   @Override
   public Invalidator invalidator() {
-    return spare().changes.invalidator();
+    return spare().changeTracker.invalidator();
   }
 
   @Override
   public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    return spare().changes.record(invalidation, custom, writer);
+    return spare().changeTracker.record(invalidation, custom, writer);
   }
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
-    return spare().changes.send(invalidation, () -> send(invalidation));
+    return spare().changeTracker.send(invalidation, () -> send(invalidation));
   }
 
   @Override

@@ -42,11 +42,11 @@ final class TransactionStart {
    * @param origin when the outbox started
    * @param forLoad whether to leave out a transaction in which each query sees the latest commits
    */
-  static @Nullable Long earliest(long origin, boolean forLoad) {
-    Long earliest = JpaSessions.earliest();
-    List<OutboxRows> transactions = OutboxRows.reachable();
+  static @Nullable Long earliestStartNanos(long origin, boolean forLoad) {
+    Long earliest = JpaSessions.earliestOpenNanos();
+    List<OutboxRows> transactions = OutboxRows.usableTransactions();
     for (OutboxRows each : transactions) {
-      if (!forLoad || !each.start.seesCommits()) {
+      if (!forLoad || !each.start.seesLatestCommits()) {
         earliest = earlier(earliest, each.start.nanos == null ? origin : each.start.nanos);
       }
     }
@@ -61,7 +61,7 @@ final class TransactionStart {
    * Returns whether the transaction uses only JDBC connections at READ COMMITTED. Any other
    * resource may cache what it has read, as a MyBatis session does.
    */
-  private boolean seesCommits() {
+  private boolean seesLatestCommits() {
     List<Object> resources =
         TransactionSynchronizationManager.getResourceMap().values().stream()
             .filter(ResourceHolder.class::isInstance)

@@ -34,7 +34,7 @@ import org.springframework.util.unit.DataSize;
 
 /** Maps the {@code paddock.*} cache properties to {@link CacheBuilder} options. */
 public final class CacheOptions {
-  private static final List<Option<?>> ALL =
+  private static final List<Option<?>> ALL_OPTIONS =
       List.of(
           new Option<>(
               "near-max-entries",
@@ -201,7 +201,7 @@ public final class CacheOptions {
               (b, size) -> b.maxValueBytes(bytes(size)),
               c -> c.maxValueBytes()));
 
-  private static final int NAME_MAX = 100;
+  private static final int MAX_NAME_LENGTH = 100;
 
   private CacheOptions() {}
 
@@ -211,7 +211,7 @@ public final class CacheOptions {
    */
   public static String engineName(String name) {
     String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
-    if (escaped.length() <= NAME_MAX) {
+    if (escaped.length() <= MAX_NAME_LENGTH) {
       return escaped;
     }
     return escaped.substring(0, escaped.offsetByCodePoints(0, 30))
@@ -227,7 +227,7 @@ public final class CacheOptions {
   public static void apply(
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
     applyLoadLimit(cache, properties, builder);
-    for (Option<?> option : ALL) {
+    for (Option<?> option : ALL_OPTIONS) {
       option.apply(cache, properties, builder, false);
     }
   }
@@ -241,7 +241,7 @@ public final class CacheOptions {
     if (names.contains("load-limit")) {
       applyLoadLimit(cache, properties, builder);
     }
-    for (Option<?> option : ALL) {
+    for (Option<?> option : ALL_OPTIONS) {
       if (names.contains(option.name)) {
         option.apply(cache, properties, builder, false);
       }
@@ -254,7 +254,7 @@ public final class CacheOptions {
       PaddockProperties properties,
       CacheBuilder<Object, Object> builder,
       Set<String> names) {
-    for (Option<?> option : ALL) {
+    for (Option<?> option : ALL_OPTIONS) {
       if (names.contains(option.name)) {
         option.apply(cache, properties, builder, true);
       }
@@ -264,7 +264,7 @@ public final class CacheOptions {
   /** Returns a cache's effective settings by property name, omitting unset and unlimited ones. */
   public static Map<String, Object> effectiveSettings(CacheConfiguration<?, ?> configuration) {
     Map<String, Object> settings = new TreeMap<>();
-    for (Option<?> option : ALL) {
+    for (Option<?> option : ALL_OPTIONS) {
       Object value = option.effectiveValue.apply(configuration);
       if (value instanceof Duration duration) {
         settings.put(option.name, duration.toString());
@@ -321,13 +321,13 @@ public final class CacheOptions {
   /** Returns a cache's value of a property, ignoring {@code paddock.defaults}. */
   public static <T> Optional<T> getPerCache(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
-    return variable(cache, properties, setting)
+    return findEnvironmentVariable(cache, properties, setting)
         .map(Variable::settings)
         .or(() -> Optional.ofNullable(properties.getCaches().get(cache)))
         .map(setting);
   }
 
-  private static Optional<Variable> variable(
+  private static Optional<Variable> findEnvironmentVariable(
       String cache,
       PaddockProperties properties,
       Function<CacheSettings, ? extends @Nullable Object> setting) {
@@ -356,7 +356,7 @@ public final class CacheOptions {
       String name,
       Function<CacheSettings, @Nullable T> setting) {
     boolean own = getPerCache(cache, properties, setting).isPresent();
-    return variable(cache, properties, setting)
+    return findEnvironmentVariable(cache, properties, setting)
         .map(Variable::name)
         .orElse(own ? property(cache, name) : "paddock.defaults." + name);
   }
@@ -367,7 +367,7 @@ public final class CacheOptions {
    *
    * @throws InvalidPropertyException if the value came from any other source
    */
-  static <T> void reject(
+  static <T> void dropInvalidOrThrow(
       String cache,
       PaddockProperties properties,
       String name,
@@ -379,7 +379,7 @@ public final class CacheOptions {
             // Another thread may have rejected it already.
             get(cache, properties, setting).map(String::valueOf).orElse(""),
             reason);
-    Optional<Variable> variable = variable(cache, properties, setting);
+    Optional<Variable> variable = findEnvironmentVariable(cache, properties, setting);
     if (variable.isPresent()) {
       NamedSettings.variables(properties).remove(variable.get());
     } else if (NamedSettings.of(properties).refreshed) {
@@ -397,12 +397,12 @@ public final class CacheOptions {
 
   /** Returns the name of a cache's property, as it has to be written in a properties file. */
   public static String property(String cache, String name) {
-    return entry("paddock.caches", cache) + "." + name;
+    return mapEntryPrefix("paddock.caches", cache) + "." + name;
   }
 
   /** Returns the prefix of one entry of a map property. */
-  static String entry(String map, String key) {
-    return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketed(map, key);
+  static String mapEntryPrefix(String map, String key) {
+    return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketedPrefix(map, key);
   }
 
   /** Returns the property or environment variable that sets an option, or null if there is none. */
@@ -412,7 +412,7 @@ public final class CacheOptions {
           case "schema-version" -> CacheSettings::getSchemaVersion;
           case "overload-exceptions" -> CacheSettings::getOverloadExceptions;
           default ->
-              ALL.stream()
+              ALL_OPTIONS.stream()
                   .filter(option -> option.name.equals(name))
                   .findAny()
                   .map(Option::value)
@@ -421,17 +421,17 @@ public final class CacheOptions {
     if (setting == null) {
       return null;
     }
-    return variable(cache, properties, setting)
+    return findEnvironmentVariable(cache, properties, setting)
         .map(Variable::name)
         .orElseGet(() -> cache.isEmpty() ? "paddock.defaults." + name : property(cache, name));
   }
 
   /** Returns the prefix of a cache's properties in bracket notation, which works for any name. */
-  public static String bracketed(String cache) {
-    return bracketed("paddock.caches", cache);
+  public static String bracketedPrefix(String cache) {
+    return bracketedPrefix("paddock.caches", cache);
   }
 
-  private static String bracketed(String map, String key) {
+  private static String bracketedPrefix(String map, String key) {
     StringBuilder text = new StringBuilder(map + "[");
     for (int i = 0; i < key.length(); i++) {
       char c = key.charAt(i);
@@ -472,7 +472,7 @@ public final class CacheOptions {
       try {
         setter.accept(builder, chosen);
       } catch (IllegalArgumentException e) {
-        reject(cache, properties, name, value, e);
+        dropInvalidOrThrow(cache, properties, name, value, e);
         apply(cache, properties, builder, ownOnly);
       }
     }

@@ -28,7 +28,7 @@ import org.springframework.util.ReflectionUtils;
 @AutoConfiguration
 public final class InactiveAutoConfiguration implements SmartInitializingSingleton {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
-  private static final String FACTORY =
+  private static final String CONNECTION_FACTORY_CLASS =
       "org.springframework.data.redis.connection.RedisConnectionFactory";
 
   private final Environment environment;
@@ -38,7 +38,7 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
   public InactiveAutoConfiguration(Environment environment, ConfigurableListableBeanFactory beans) {
     this.environment = environment;
     this.beans = beans;
-    this.hasRedis = ClassUtils.isPresent(FACTORY, beans.getBeanClassLoader());
+    this.hasRedis = ClassUtils.isPresent(CONNECTION_FACTORY_CLASS, beans.getBeanClassLoader());
   }
 
   @Override

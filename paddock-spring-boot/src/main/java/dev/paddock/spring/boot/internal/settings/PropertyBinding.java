@@ -51,7 +51,7 @@ import org.springframework.util.unit.DataSize;
  * nothing.
  */
 public final class PropertyBinding implements ConfigurationPropertiesBindHandlerAdvisor {
-  private static final String CACHES = "PADDOCK_CACHES_";
+  private static final String CACHE_VARIABLE_PREFIX = "PADDOCK_CACHES_";
   private static final Pattern BARE_NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
 
   /**
@@ -63,11 +63,11 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           "PADDOCK_(REDIS_(URI|PASSWORD|SERVER)|SERVERS|ETCD|POSTGRES|MYSQL|PGBOUNCER|GRADLE"
               + "|CHROMIUM|PROMTOOL|JDK25)|.*_(SERVICE_HOST|PORT(_.*)?)");
 
-  private static final Map<String, Double> BETA_BY_KEYWORD =
+  private static final Map<String, Double> EARLY_REFRESH_BY_KEYWORD =
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
 
   private final Environment environment;
-  private final AtomicBoolean bound = new AtomicBoolean();
+  private final AtomicBoolean propertiesBeanBound = new AtomicBoolean();
 
   public PropertyBinding(Environment environment) {
     this.environment = environment;
@@ -77,7 +77,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   public BindHandler apply(BindHandler parent) {
     Handler handler =
         new Handler(parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
-    handler.boundBefore = bound;
+    handler.boundBefore = propertiesBeanBound;
     return handler;
   }
 
@@ -102,7 +102,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   }
 
   /** Returns a warning if a duration or size is a positive number with no unit, or else null. */
-  public static @Nullable String missingUnit(String name, String text, Class<?> type) {
+  public static @Nullable String missingUnitWarning(String name, String text, Class<?> type) {
     if ((type != Duration.class && type != DataSize.class)
         || !BARE_NUMBER.matcher(text.strip()).matches()) {
       return null;
@@ -158,7 +158,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           .collect(Collectors.joining("_"));
     }
 
-    private boolean isOurs() {
+    private boolean isBindingPaddockProperties() {
       return properties != null || variable != null;
     }
 
@@ -172,15 +172,16 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     @Override
     public @Nullable Object onSuccess(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-      if (isOurs() && (result instanceof Duration || result instanceof DataSize)) {
+      if (isBindingPaddockProperties()
+          && (result instanceof Duration || result instanceof DataSize)) {
         String shown = variable == null ? name.toString() : variable;
-        String warning = missingUnit(shown, text(context), result.getClass());
+        String warning = missingUnitWarning(shown, text(context), result.getClass());
         if (warning != null) {
           warnings.add(warning);
         }
       }
       // Spring loads the classes, but does not check that they extend Throwable.
-      if (isOurs()
+      if (isBindingPaddockProperties()
           && name.getLastElement(Form.UNIFORM).equals("overloadexceptions")
           && result instanceof List<?> types) {
         for (Object each : types) {
@@ -198,8 +199,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
         throws Exception {
       Double beta =
-          isOurs() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
-              ? BETA_BY_KEYWORD.get(text(context).strip().toLowerCase(Locale.ROOT))
+          isBindingPaddockProperties() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
+              ? EARLY_REFRESH_BY_KEYWORD.get(text(context).strip().toLowerCase(Locale.ROOT))
               : null;
       if (beta != null) {
         return super.onSuccess(name, target, context, beta);
@@ -246,7 +247,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         @Nullable Object result)
         throws Exception {
       ConfigurationProperty property = context.getConfigurationProperty();
-      if (isOurs()
+      if (isBindingPaddockProperties()
           && result == null
           && property != null
           && name.equals(property.getName())
@@ -287,7 +288,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
                 && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, above)
                 && !queriedVariables.contains(name.replaceFirst("_\\d+_?$", ""))
                 && !UNRELATED_VARIABLES.matcher(name).matches()
-                && !isPlaceholder(name, sources)) {
+                && !isUsedInPlaceholder(name, sources)) {
               warnings.add(
                   "The environment variable "
                       + name
@@ -307,10 +308,13 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     private boolean readCacheVariable(
         String name, String value, NamedSettings caches, List<ConfigurationPropertySource> above) {
       // Try each underscore as the end of the cache name. As in Spring, the shortest name wins.
-      for (int end = name.startsWith(CACHES) ? name.indexOf('_', CACHES.length()) : -1;
+      for (int end =
+              name.startsWith(CACHE_VARIABLE_PREFIX)
+                  ? name.indexOf('_', CACHE_VARIABLE_PREFIX.length())
+                  : -1;
           end > 0;
           end = name.indexOf('_', end + 1)) {
-        String cache = normalize(name.substring(CACHES.length(), end));
+        String cache = normalize(name.substring(CACHE_VARIABLE_PREFIX.length(), end));
         String property = normalize(name.substring(end));
         Handler handler = new Handler(BindHandler.DEFAULT, environment, log);
         handler.variable = name;
@@ -347,7 +351,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
               name -> above.stream().anyMatch(each -> each.getConfigurationProperty(name) != null));
     }
 
-    private static boolean isPlaceholder(
+    private static boolean isUsedInPlaceholder(
         String name, Iterable<ConfigurationPropertySource> sources) {
       for (ConfigurationPropertySource source : sources) {
         if (source.getUnderlyingSource() instanceof EnumerablePropertySource<?> listed

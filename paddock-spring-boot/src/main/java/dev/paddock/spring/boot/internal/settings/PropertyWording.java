@@ -52,7 +52,7 @@ public class PropertyWording extends Wording {
     return switch (term) {
       case PERMITS ->
           CacheOptions.get(cache.get(), properties, CacheSettings::getLoadLimit)
-              .map(limit -> CacheOptions.entry("paddock.load-limits", limit) + ".permits")
+              .map(limit -> CacheOptions.mapEntryPrefix("paddock.load-limits", limit) + ".permits")
               .orElse(term);
       case FALLBACK -> FALLBACK + " in a PaddockCacheCustomizer";
       case OUTBOX -> OUTBOX + " (paddock.outbox.enabled=true)";

@@ -43,13 +43,13 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
    * Whether engines may open during startup. It is false if opening one would create a bean too
    * early. Calls during startup then run unprotected.
    */
-  private final boolean opensEarly;
+  private final boolean mayOpenDuringStartup;
 
   /**
    * The cache-asides created during startup. Their engines open once all singletons exist, or at
    * the first call.
    */
-  private final Set<Declared> declared = ConcurrentHashMap.newKeySet();
+  private final Set<Declared> createdDuringStartup = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;
 
@@ -59,8 +59,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
       @Nullable Adoption adoption,
       PaddockProperties properties,
       Supplier<CallTrace> traces,
-      boolean opensEarly) {
-    this.opensEarly = opensEarly;
+      boolean mayOpenDuringStartup) {
+    this.mayOpenDuringStartup = mayOpenDuringStartup;
     this.properties = properties;
     this.traces = traces;
     this.adoption = adoption;
@@ -78,8 +78,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
       throw new IllegalArgumentException(
           "the name of a cache-aside must not be empty or have control characters");
     }
-    if (!started && declared.size() < MAX_AT_STARTUP) {
-      declared.add(new Declared(name, template));
+    if (!started && createdDuringStartup.size() < MAX_AT_STARTUP) {
+      createdDuringStartup.add(new Declared(name, template));
     }
     Duration configured = new AdoptedOptions(name, properties).timeToLive();
     Duration ttl =
@@ -89,7 +89,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   private <K, V> TemplateKey<K, V> keyOf(
       String name, @Nullable Duration ttl, RedisTemplate<K, V> given, K key) {
-    if (adoption == null || !(opensEarly || started)) {
+    if (adoption == null || !(mayOpenDuringStartup || started)) {
       return new TemplateKey<>(given, false, null, name, ttl, key, traces);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(given);
@@ -105,20 +105,20 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   /** Returns the names of the cache-asides that were created during startup. */
   public List<String> names() {
-    return declared.stream().map(Declared::name).toList();
+    return createdDuringStartup.stream().map(Declared::name).toList();
   }
 
   @Override
   public void afterSingletonsInstantiated() {
     started = true;
-    for (Declared aside : new ArrayList<>(declared)) {
+    for (Declared aside : new ArrayList<>(createdDuringStartup)) {
       // Skip a proxied or subclassed template, which may choose its factory from the current
       // request.
       boolean plain =
           adoption != null && adoption.interception().isPlain(aside.template, INTERCEPTION_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;
       if (store != null) {
-        store.aside(aside.name);
+        store.getOrOpenCacheAside(aside.name);
       }
     }
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 class TemplateDeleter extends KeyDeleter {
   private final boolean direct;
   private final List<byte[]> batchedKeys = new ArrayList<>();
-  private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> batchReply = new CompletableFuture<>();
   private volatile @Nullable Thread batchingThread;
 
   TemplateDeleter(AdoptedStore store, boolean direct) {
@@ -37,7 +37,7 @@ class TemplateDeleter extends KeyDeleter {
    * Starts several writes, and combines their first DELs into one command. If Redis refuses that
    * command, each DEL is retried separately.
    */
-  CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+  CompletableFuture<?> batchDeletes(Function<Deleter, CompletableFuture<?>> writes) {
     batchingThread = Thread.currentThread();
     try {
       return writes.apply(this);
@@ -48,9 +48,9 @@ class TemplateDeleter extends KeyDeleter {
             .whenComplete(
                 (reply, failure) -> {
                   if (failure == null) {
-                    sent.complete(true);
+                    batchReply.complete(true);
                   } else {
-                    sent.completeExceptionally(failure);
+                    batchReply.completeExceptionally(failure);
                   }
                 });
         batchedKeys.clear();
@@ -67,12 +67,12 @@ class TemplateDeleter extends KeyDeleter {
     }
     batchedKeys.addAll(List.of(keys));
     // The combined command may be refused where a single one is not, as with CROSSSLOT.
-    return fallBackOnErrorReply(sent, refusal -> super.del(keys));
+    return fallBackOnErrorReply(batchReply, refusal -> super.del(keys));
   }
 
   @Override
   public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
-    return sweep(
+    return scanAndDeleteMatching(
         pattern,
         new Sweep() {
           @Override
@@ -89,7 +89,7 @@ class TemplateDeleter extends KeyDeleter {
 
   /** Deletes matching keys, using KEYS if SCAN is refused, as it is by Jedis on a cluster. */
   @Override
-  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     return fallBackOnErrorReply(
         FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {}),
         refusal -> FactoryDeleter.sweep(route, pattern, 0, sweep, count -> {}));

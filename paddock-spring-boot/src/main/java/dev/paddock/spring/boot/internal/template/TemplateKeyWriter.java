@@ -26,11 +26,14 @@ import org.springframework.data.redis.core.RedisTemplate;
 /**
  * Writes and deletes one key of a template, with the same calls as hand-written code.
  *
- * @param bytes serializes the key, which plain commands do not need
- * @param leases revokes the key's leases; null if Paddock is switched off
+ * @param serializedKey serializes the key, which plain commands do not need
+ * @param leaseRevoker revokes the key's leases; null if Paddock is switched off
  */
 record TemplateKeyWriter<K, V>(
-    RedisTemplate<K, V> template, K key, Supplier<byte[]> bytes, @Nullable TemplateRevoker leases)
+    RedisTemplate<K, V> template,
+    K key,
+    Supplier<byte[]> serializedKey,
+    @Nullable TemplateRevoker leaseRevoker)
     implements KeyWriter<V> {
   @Override
   public void write(V value, @Nullable Duration timeToLive) {
@@ -55,7 +58,7 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public void deleteMatching() {
-    new TemplateSweep(template, bytes).run(() -> isManaged(holder(template)));
+    new TemplateSweep(template, serializedKey).run(() -> isManaged(holder(template)));
   }
 
   @Override
@@ -65,11 +68,11 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {
-    return revoker().deleter().joined(writes);
+    return revoker().deleter().batchDeletes(writes);
   }
 
   private TemplateRevoker revoker() {
-    return requireNonNull(leases);
+    return requireNonNull(leaseRevoker);
   }
 
   @Override

@@ -29,12 +29,12 @@ public final class CacheTransaction implements TransactionSynchronization, Order
    */
   public static final int MAX_DEFERRED_LOADS = 5_000;
 
-  private final Map<Change, Runnable> pending = new LinkedHashMap<>();
+  private final Map<Change, Runnable> pendingWrites = new LinkedHashMap<>();
 
   /** The caches that this transaction has cleared, and the keys that it has changed. */
   private final Set<Change> touched = new HashSet<>();
 
-  private boolean changedAsides;
+  private boolean hasCacheAsideWrites;
 
   private final Map<Object, Fill> fills = new LinkedHashMap<>();
 
@@ -104,12 +104,12 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     Change change = new Change(cache, key);
     touched.add(change);
     if (key == null) {
-      pending.keySet().removeIf(each -> each.cache.equals(cache));
+      pendingWrites.keySet().removeIf(each -> each.cache.equals(cache));
     } else {
       // Remove the earlier write, so that the new one moves to the end of the order.
-      pending.remove(change);
+      pendingWrites.remove(change);
     }
-    pending.put(change, action);
+    pendingWrites.put(change, action);
   }
 
   public boolean hasTouched(String cache, Object key) {
@@ -121,7 +121,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   }
 
   public void onAsideChange() {
-    changedAsides = true;
+    hasCacheAsideWrites = true;
   }
 
   public void fillAtCommit(Object id, OpenLoad load, Runnable store) {
@@ -164,7 +164,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   public void afterCommit() {
     suspend();
     revocations.revokeAndWait();
-    run();
+    runWritesAndFills();
   }
 
   @Override
@@ -172,20 +172,20 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     suspend();
     // Run the writes that other afterCommit callbacks have added.
     if (status == STATUS_COMMITTED) {
-      if (changedAsides) {
+      if (hasCacheAsideWrites) {
         revocations.revokeAndWait();
       }
-      run();
+      runWritesAndFills();
     } else {
       List.copyOf(fills.keySet()).forEach(this::dropFill);
       runAll(rollbackSteps.values());
     }
   }
 
-  private void run() {
-    List<Runnable> actions = new ArrayList<>(pending.values());
+  private void runWritesAndFills() {
+    List<Runnable> actions = new ArrayList<>(pendingWrites.values());
     fills.values().forEach(fill -> actions.add(fill.store));
-    pending.clear();
+    pendingWrites.clear();
     fills.clear();
     runAll(actions);
   }

@@ -33,7 +33,7 @@ public final class CallLocal<V> {
       return task.get();
     } finally {
       current.set(outer);
-      intent.enter();
+      intent.makeCurrent();
     }
   }
 
@@ -44,7 +44,7 @@ public final class CallLocal<V> {
     current.set(value);
     return () -> {
       current.set(outer);
-      intent.enter();
+      intent.makeCurrent();
     };
   }
 

@@ -29,17 +29,17 @@ public enum WriteIntent {
     return intent == null ? OTHER : intent;
   }
 
-  void enter() {
+  void makeCurrent() {
     CURRENT.set(this == OTHER ? null : this);
   }
 
   public void run(Runnable write) {
     WriteIntent outer = current();
-    enter();
+    makeCurrent();
     try {
       write.run();
     } finally {
-      outer.enter();
+      outer.makeCurrent();
     }
   }
 
@@ -68,12 +68,12 @@ public enum WriteIntent {
 
     @Override
     public void afterCommit() {
-      intent.enter();
+      intent.makeCurrent();
     }
 
     @Override
     public void afterCompletion(int status) {
-      OTHER.enter();
+      OTHER.makeCurrent();
     }
   }
 }

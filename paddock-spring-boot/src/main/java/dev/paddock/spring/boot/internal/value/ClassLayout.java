@@ -28,7 +28,7 @@ import org.springframework.util.ReflectionUtils;
 /** The instance fields of a class outside the JDK, and the way to instantiate it. */
 final class ClassLayout {
   private static final SpringObjenesis OBJENESIS = new SpringObjenesis();
-  private static final Set<Class<?>> STATELESS =
+  private static final Set<Class<?>> STATELESS_SUPERCLASSES =
       Set.of(
           Object.class,
           Record.class,
@@ -52,7 +52,7 @@ final class ClassLayout {
   final Map<String, Field> constants = new HashMap<>();
 
   /** The JDK collection that the class extends, if any. */
-  final @Nullable Container base;
+  final @Nullable Container collectionSuperclass;
 
   private final Class<?> type;
   private final @Nullable Constructor<?> constructor;
@@ -73,8 +73,8 @@ final class ClassLayout {
         add(field);
       }
     }
-    base = Container.ofClass(owner);
-    if (base == null && !STATELESS.contains(owner)) {
+    collectionSuperclass = Container.ofClass(owner);
+    if (collectionSuperclass == null && !STATELESS_SUPERCLASSES.contains(owner)) {
       throw new UnsupportedValueException(type, "extends " + owner.getName());
     }
     List<Class<?>> parameters = new ArrayList<>();
@@ -86,7 +86,7 @@ final class ClassLayout {
     }
     try {
       constructor =
-          type.isRecord() || base != null
+          type.isRecord() || collectionSuperclass != null
               ? ReflectionUtils.accessibleConstructor(type, parameters.toArray(Class<?>[]::new))
               : null;
     } catch (NoSuchMethodException e) {

@@ -133,11 +133,11 @@ enum Container {
     boolean view =
         name.startsWith("org.hibernate.collection.")
             || (name.startsWith("java.util.") && !Modifier.isPublic(type.getModifiers()));
-    return (readOnly || view) && !(value instanceof Queue) ? equivalent(value, readOnly) : null;
+    return (readOnly || view) && !(value instanceof Queue) ? equivalentKind(value, readOnly) : null;
   }
 
   /** Picks the standard collection that behaves like a view or wrapper. */
-  private static Container equivalent(Object value, boolean readOnly) {
+  private static Container equivalentKind(Object value, boolean readOnly) {
     if (!(value instanceof Set || value instanceof Map)) {
       return readOnly ? READ_ONLY_LIST : ARRAY_LIST;
     }
@@ -180,7 +180,7 @@ enum Container {
   }
 
   /** Returns the comparator (or its index), enum constant or locale for {@link #create}. */
-  @Nullable Object parameter(Object value) {
+  @Nullable Object constructorArgument(Object value) {
     return switch (this) {
       case TREE_SET,
           TREE_MAP,
@@ -228,15 +228,15 @@ enum Container {
       case COPY_ON_WRITE_LIST -> new CopyOnWriteArrayList<>();
       case ARRAY_DEQUE -> new ArrayDeque<>();
       case CONCURRENT_QUEUE -> new ConcurrentLinkedQueue<>();
-      case PRIORITY_QUEUE -> new PriorityQueue<>(order(parameter));
+      case PRIORITY_QUEUE -> new PriorityQueue<>(toComparator(parameter));
       case HASH_SET, LINKED_HASH_SET, SET_OF, READ_ONLY_SET -> new LinkedHashSet<>();
-      case TREE_SET, READ_ONLY_SORTED_SET -> new TreeSet<>(order(parameter));
-      case SKIP_LIST_SET -> new ConcurrentSkipListSet<>(order(parameter));
+      case TREE_SET, READ_ONLY_SORTED_SET -> new TreeSet<>(toComparator(parameter));
+      case SKIP_LIST_SET -> new ConcurrentSkipListSet<>(toComparator(parameter));
       case COPY_ON_WRITE_SET -> new CopyOnWriteArraySet<>();
       case ENUM_SET -> EnumSet.noneOf(((Enum) requireNonNull(parameter)).getDeclaringClass());
       case HASH_MAP, LINKED_HASH_MAP, MAP_OF, READ_ONLY_MAP -> new LinkedHashMap<>();
-      case TREE_MAP, READ_ONLY_SORTED_MAP -> new TreeMap<>(order(parameter));
-      case SKIP_LIST_MAP -> new ConcurrentSkipListMap<>(order(parameter));
+      case TREE_MAP, READ_ONLY_SORTED_MAP -> new TreeMap<>(toComparator(parameter));
+      case SKIP_LIST_MAP -> new ConcurrentSkipListMap<>(toComparator(parameter));
       case CONCURRENT_MAP -> new ConcurrentHashMap<>();
       case HASHTABLE -> new Hashtable<>();
       case PROPERTIES -> new Properties();
@@ -245,7 +245,7 @@ enum Container {
     };
   }
 
-  private static @Nullable Comparator<?> order(@Nullable Object parameter) {
+  private static @Nullable Comparator<?> toComparator(@Nullable Object parameter) {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
@@ -263,7 +263,7 @@ enum Container {
   }
 
   /** Converts a filled view to the original class, unless that changes the iteration order. */
-  Object finish(Object view) {
+  Object restoreOriginalClass(Object view) {
     return switch (this) {
       case ARRAYS_AS_LIST -> Arrays.asList(((List) view).toArray());
       case SMALL_LIST_OF -> List.copyOf((List) view);

@@ -23,9 +23,9 @@ import org.springframework.util.ReflectionUtils;
 public final class TreeReader {
   private final AllowedClasses classes;
   private final List<@Nullable Object> objects = new ArrayList<>();
-  private final BitSet complete = new BitSet();
-  private final BitSet inCycle = new BitSet();
-  private final List<Runnable> deferred = new ArrayList<>();
+  private final BitSet completedIds = new BitSet();
+  private final BitSet idsInCycle = new BitSet();
+  private final List<Runnable> deferredFills = new ArrayList<>();
 
   private TreeReader(AllowedClasses classes) {
     this.classes = classes;
@@ -34,12 +34,12 @@ public final class TreeReader {
   /** Returns a new value, built from allowed classes only. */
   public static Object read(List<?> tree, AllowedClasses classes) {
     TreeReader reader = new TreeReader(classes);
-    Object value = requireNonNull(reader.node(tree.get(0)));
-    reader.deferred.forEach(Runnable::run);
+    Object value = requireNonNull(reader.readNode(tree.get(0)));
+    reader.deferredFills.forEach(Runnable::run);
     return value;
   }
 
-  private @Nullable Object node(@Nullable Object node) {
+  private @Nullable Object readNode(@Nullable Object node) {
     if (node == null
         || node instanceof String
         || node instanceof Boolean
@@ -55,10 +55,11 @@ public final class TreeReader {
     return switch (tag) {
       case "ref" -> reference((Integer) parts.get(1));
       case "enum" -> constant(classes.resolve((String) parts.get(1)), (String) parts.get(2));
-      case "optional" -> Optional.ofNullable(node(parts.get(1)));
+      case "optional" -> Optional.ofNullable(readNode(parts.get(1)));
       case "entry" ->
-          new AbstractMap.SimpleImmutableEntry<>(node(parts.get(1)), node(parts.get(2)));
-      case "mutableEntry" -> new AbstractMap.SimpleEntry<>(node(parts.get(1)), node(parts.get(2)));
+          new AbstractMap.SimpleImmutableEntry<>(readNode(parts.get(1)), readNode(parts.get(2)));
+      case "mutableEntry" ->
+          new AbstractMap.SimpleEntry<>(readNode(parts.get(1)), readNode(parts.get(2)));
       default -> readReferenceable(tag, parts);
     };
   }
@@ -70,10 +71,10 @@ public final class TreeReader {
         switch (tag) {
           case "array" -> array(id, classes.resolve((String) parts.get(1)), (List<?>) parts.get(2));
           case "object" -> object(id, classes.resolve((String) parts.get(1)), parts);
-          default -> container(id, Container.valueOf(tag), parts);
+          default -> readContainer(id, Container.valueOf(tag), parts);
         };
     objects.set(id, value);
-    complete.set(id);
+    completedIds.set(id);
     return value;
   }
 
@@ -82,8 +83,8 @@ public final class TreeReader {
     if (value == null) {
       throw new UnsupportedValueException("it has a record that contains itself");
     }
-    if (!complete.get(id)) {
-      inCycle.set(id);
+    if (!completedIds.get(id)) {
+      idsInCycle.set(id);
     }
     return value;
   }
@@ -97,16 +98,18 @@ public final class TreeReader {
     Object array = Array.newInstance(component, items.size());
     objects.set(id, array);
     for (int i = 0; i < items.size(); i++) {
-      Array.set(array, i, node(items.get(i)));
+      Array.set(array, i, readNode(items.get(i)));
     }
     return array;
   }
 
-  private Object container(int id, Container kind, List<?> parts) {
-    Object backing = kind.create(node(parts.get(1)));
+  private Object readContainer(int id, Container kind, List<?> parts) {
+    Object backing = kind.create(readNode(parts.get(1)));
     Object view = kind.view(backing);
     objects.set(id, view);
-    return fill(backing, (List<?>) parts.get(2)) && !inCycle.get(id) ? kind.finish(view) : view;
+    return fill(backing, (List<?>) parts.get(2)) && !idsInCycle.get(id)
+        ? kind.restoreOriginalClass(view)
+        : view;
   }
 
   /**
@@ -117,7 +120,7 @@ public final class TreeReader {
     List<@Nullable Object> items = new ArrayList<>(nodes.size());
     boolean objectKeys = false;
     for (Object node : nodes) {
-      Object item = node(node);
+      Object item = readNode(node);
       boolean key = container instanceof Map ? items.size() % 2 == 0 : !(container instanceof List);
       if (key && item instanceof java.net.URL) {
         throw new UnsupportedValueException("it has a URL as a key, and hashing one queries DNS");
@@ -125,8 +128,8 @@ public final class TreeReader {
       objectKeys |= key && item != null && !(item instanceof Enum) && Scalar.of(item) == null;
       items.add(item);
     }
-    if (objectKeys && !inCycle.isEmpty()) {
-      deferred.add(() -> Container.fill(container, items));
+    if (objectKeys && !idsInCycle.isEmpty()) {
+      deferredFills.add(() -> Container.fill(container, items));
       return false;
     }
     Container.fill(container, items);
@@ -143,11 +146,11 @@ public final class TreeReader {
     objects.set(id, instance);
     // Unknown fields are read too, because references identify objects by their position.
     Map<Object, @Nullable Object> fields = new HashMap<>();
-    stored.forEach((name, node) -> fields.put(name, node(node)));
+    stored.forEach((name, node) -> fields.put(name, readNode(node)));
     if (instance == null) {
       instance = layout.instantiate(layout.fields.keySet().stream().map(fields::get).toArray());
     } else {
-      if (layout.base != null) {
+      if (layout.collectionSuperclass != null) {
         (instance instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) instance).clear();
         fill(instance, (List<?>) parts.get(3));
       }

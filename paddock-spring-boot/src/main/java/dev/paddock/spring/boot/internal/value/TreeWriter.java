@@ -47,25 +47,25 @@ public final class TreeWriter {
   private static final int MAX_DEPTH = 240;
 
   private final IdentityHashMap<Object, Integer> ids = new IdentityHashMap<>();
-  private final Consumer<Class<?>> classes;
-  private final boolean comparing;
+  private final Consumer<Class<?>> classListener;
+  private final boolean forComparison;
   private int depth;
 
-  private TreeWriter(Consumer<Class<?>> classes, boolean comparing) {
-    this.classes = classes;
-    this.comparing = comparing;
+  private TreeWriter(Consumer<Class<?>> classListener, boolean forComparison) {
+    this.classListener = classListener;
+    this.forComparison = forComparison;
   }
 
   /** Returns a list that holds the root node, and reports the classes that the value uses. */
   public static List<@Nullable Object> write(Object value, Consumer<Class<?>> classes) {
-    return list(new TreeWriter(classes, false).node(value));
+    return list(new TreeWriter(classes, false).writeNode(value));
   }
 
   /** Compares two values field by field, ignoring which class implements a JDK collection. */
   public static boolean sameContent(Object first, Object second) {
     return Objects.equals(
-        new TreeWriter(type -> {}, true).node(first),
-        new TreeWriter(type -> {}, true).node(second));
+        new TreeWriter(type -> {}, true).writeNode(first),
+        new TreeWriter(type -> {}, true).writeNode(second));
   }
 
   /** Returns whether a tree may refer to one object twice, which plain JSON can't express. */
@@ -86,7 +86,7 @@ public final class TreeWriter {
         : Stream.empty();
   }
 
-  private @Nullable Object node(@Nullable Object value) {
+  private @Nullable Object writeNode(@Nullable Object value) {
     if (value == null
         || value instanceof String
         || value instanceof Boolean
@@ -98,30 +98,32 @@ public final class TreeWriter {
       return list(scalar.name(), scalar.format().apply(value));
     }
     if (value instanceof Enum<?> constant) {
-      return list("enum", name(constant.getDeclaringClass()), constant.name());
+      return list("enum", reportClassAndGetName(constant.getDeclaringClass()), constant.name());
     }
     if (++depth > MAX_DEPTH) {
       throw new UnsupportedValueException("it is nested more than " + MAX_DEPTH + " levels deep");
     }
-    Object node = composite(HibernateValues.unwrap(value));
+    Object node = writeComposite(HibernateValues.unwrap(value));
     depth--;
     return node;
   }
 
-  private Object composite(Object value) {
+  private Object writeComposite(Object value) {
     Class<?> type = value.getClass();
     if (value instanceof Optional<?> optional) {
-      return list("optional", node(optional.orElse(null)));
+      return list("optional", writeNode(optional.orElse(null)));
     }
     if (value instanceof Map.Entry<?, ?> entry && ClassLayout.isJdk(type)) {
       boolean readOnly = type.getName().matches(".*(Immutable|Unmodifiable|KeyValueHolder).*");
       return list(
-          readOnly ? "entry" : "mutableEntry", node(entry.getKey()), node(entry.getValue()));
+          readOnly ? "entry" : "mutableEntry",
+          writeNode(entry.getKey()),
+          writeNode(entry.getValue()));
     }
     Container kind = Container.of(value);
     // Factories such as List.of() may or may not share their empty instances.
-    if (comparing && kind != null && Container.items(value).isEmpty()) {
-      return list(node(kind.parameter(value)));
+    if (forComparison && kind != null && Container.items(value).isEmpty()) {
+      return list(writeNode(kind.constructorArgument(value)));
     }
     Integer id = ids.putIfAbsent(value, ids.size());
     if (id != null) {
@@ -130,20 +132,21 @@ public final class TreeWriter {
     if (type.isArray()) {
       List<@Nullable Object> items = new ArrayList<>();
       for (int i = 0; i < Array.getLength(value); i++) {
-        items.add(node(Array.get(value, i)));
+        items.add(writeNode(Array.get(value, i)));
       }
-      return list("array", name(type.getComponentType()), items);
+      return list("array", reportClassAndGetName(type.getComponentType()), items);
     }
     if (kind == null) {
       return object(value);
     }
-    classes.accept(type);
-    return list(comparing ? "" : kind.name(), node(kind.parameter(value)), items(value));
+    classListener.accept(type);
+    return list(
+        forComparison ? "" : kind.name(), writeNode(kind.constructorArgument(value)), items(value));
   }
 
   private Object object(Object value) {
     ClassLayout layout = ClassLayout.of(value.getClass());
-    String type = name(value.getClass());
+    String type = reportClassAndGetName(value.getClass());
     if (type.startsWith("kotlin.") && type.endsWith("LazyImpl")) {
       // Evaluating a lazy property replaces its lambda with data.
       Method getter = ClassUtils.getMethod(value.getClass(), "getValue");
@@ -152,12 +155,12 @@ public final class TreeWriter {
     }
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     layout.fields.forEach(
-        (name, field) -> fields.put(name, node(ReflectionUtils.getField(field, value))));
-    if (comparing && layout.base != null) {
-      fields.put("", node(layout.base.parameter(value)));
+        (name, field) -> fields.put(name, writeNode(ReflectionUtils.getField(field, value))));
+    if (forComparison && layout.collectionSuperclass != null) {
+      fields.put("", writeNode(layout.collectionSuperclass.constructorArgument(value)));
     }
-    Object items = layout.base == null ? null : items(value);
-    return list("object", type, fields, items, comparing ? null : constantName(layout, value));
+    Object items = layout.collectionSuperclass == null ? null : items(value);
+    return list("object", type, fields, items, forComparison ? null : constantName(layout, value));
   }
 
   private static @Nullable String constantName(ClassLayout layout, Object value) {
@@ -172,15 +175,15 @@ public final class TreeWriter {
   private Object items(Object container) {
     List<@Nullable Object> items = Container.items(container);
     for (int i = 0; i < items.size(); i++) {
-      items.set(i, node(items.get(i)));
+      items.set(i, writeNode(items.get(i)));
     }
     // Ignore order when comparing these maps, because a copy of them cannot preserve it.
     boolean unordered = container instanceof ConcurrentHashMap || container instanceof Hashtable;
-    return comparing && unordered ? Container.fill(new HashMap<>(), items) : items;
+    return forComparison && unordered ? Container.fill(new HashMap<>(), items) : items;
   }
 
-  private String name(Class<?> type) {
-    classes.accept(type);
+  private String reportClassAndGetName(Class<?> type) {
+    classListener.accept(type);
     return type.getName();
   }
 

@@ -32,7 +32,8 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   private static final Duration SCAN_WAIT = Duration.ofMinutes(1);
 
   /** Sends a write's revocations on the calling thread where possible. */
-  private record Caller(WriterBinding writer, Duration maxWait) implements Writes.Sender {
+  private record CallerThreadSender(WriterBinding writer, Duration maxWait)
+      implements Writes.Sender {
     @Override
     public CompletableFuture<?> start(Supplier<CompletableFuture<?>> step) {
       CompletableFuture<?> started;
@@ -76,7 +77,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   /** Returns the stored bytes, or null if there are none or an unconfirmed write outdates them. */
-  public byte @Nullable [] stored(byte[] key) {
+  public byte @Nullable [] readStoredValue(byte[] key) {
     WriterKey read = new WriterKey(writer, cache, key);
     return read.awaitPendingWrites() ? read.readAgain() : null;
   }
@@ -86,7 +87,8 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   @Nullable Object run(Change change, @Nullable Command<Throwable> command) throws Throwable {
-    Caller caller = new Caller(writer, change.range().isPattern() ? SCAN_WAIT : REVOKE_WAIT);
+    CallerThreadSender caller =
+        new CallerThreadSender(writer, change.range().isPattern() ? SCAN_WAIT : REVOKE_WAIT);
     return cache
         .writes()
         .run(change, caller, command, cache.engine().configuration().returnWhenQueued());

@@ -28,12 +28,12 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   private static final Duration WRITE_WAIT = Duration.ofSeconds(1);
 
   private final WriterKey writerKey;
-  private final byte @Nullable [] unreadable;
+  private final byte @Nullable [] unreadableBytes;
   private final boolean defersPut;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
 
   /** Whether the lease request could not reach Redis, so another command might time out too. */
-  private boolean timedOut;
+  private boolean leaseRequestFailed;
 
   public CustomWriterEntry(
       WriterRead.Reply miss,
@@ -45,7 +45,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
         miss.writerKey().cache().options().hasMaxWait(),
         SharingScope.FLEET);
     this.writerKey = miss.writerKey();
-    this.unreadable = miss.value();
+    this.unreadableBytes = miss.value();
     this.defersPut = defersPut;
     this.decoder = decoder;
   }
@@ -62,7 +62,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   public byte @Nullable [] unreadable() {
-    return unreadable;
+    return unreadableBytes;
   }
 
   @Override
@@ -76,8 +76,8 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
       Claim made = claim.get();
       thread.sendUntil(made.answer()::isDone);
       if (thread.outage() != null) {
-        timedOut = true;
-        reach = SharingScope.CALLER;
+        leaseRequestFailed = true;
+        sharingScope = SharingScope.CALLER;
       }
       return made;
     }
@@ -85,7 +85,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   public boolean mayBeStored(Claim claim, Grant grant) {
-    return !timedOut;
+    return !leaseRequestFailed;
   }
 
   @Override
@@ -96,7 +96,9 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
     } catch (RuntimeException e) {
       return null;
     }
-    return value == null || Arrays.equals(value, unreadable) ? null : found(decoder.apply(value));
+    return value == null || Arrays.equals(value, unreadableBytes)
+        ? null
+        : found(decoder.apply(value));
   }
 
   @Override
@@ -110,7 +112,8 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   protected Store storeUnderGrant(OpenLoad load) {
-    CompletableFuture<Boolean> current = timedOut ? completedFuture(false) : writerKey.checkLoad();
+    CompletableFuture<Boolean> current =
+        leaseRequestFailed ? completedFuture(false) : writerKey.startStalenessCheck();
     ExpectedPut.Fill fill =
         (value, ttl) -> {
           if (current.join()) {

@@ -35,7 +35,7 @@ public class FactoryDeleter extends KeyDeleter {
 
   final WriterBinding writer;
   final String name;
-  private final IntConsumer cleared;
+  private final IntConsumer onClearedCount;
 
   /**
    * Marks a clear that also deletes each value's <em>receipt</em>, the record that a finished load
@@ -54,24 +54,26 @@ public class FactoryDeleter extends KeyDeleter {
     }
   }
 
-  FactoryDeleter(WriterBinding writer, String name, IntConsumer cleared) {
-    this(writer, writer.route(), name, cleared);
+  FactoryDeleter(WriterBinding writer, String name, IntConsumer onClearedCount) {
+    this(writer, writer.route(), name, onClearedCount);
   }
 
-  FactoryDeleter(WriterBinding writer, FactoryRoute route, String name, IntConsumer cleared) {
+  FactoryDeleter(
+      WriterBinding writer, FactoryRoute route, String name, IntConsumer onClearedCount) {
     super(writer.store(), route);
     this.writer = writer;
     this.name = name;
-    this.cleared = cleared;
+    this.onClearedCount = onClearedCount;
   }
 
   @Override
   public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
-    return sweep(pattern, writer.scanBatchSize() == 0 ? sweep : new WithReceipts(sweep), cleared);
+    return sweep(
+        pattern, writer.scanBatchSize() == 0 ? sweep : new WithReceipts(sweep), onClearedCount);
   }
 
   @Override
-  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     return sweep(pattern, sweep, count -> {});
   }
 
@@ -126,7 +128,7 @@ public class FactoryDeleter extends KeyDeleter {
       while (keys.hasNext() && found.size() < BATCH_SIZE) {
         found.add(keys.next());
       }
-      List<byte[]> due = sweep.beginBatch(withoutLog(found));
+      List<byte[]> due = sweep.beginBatch(withoutChangeLogKey(found));
       try {
         deleteReceipts(receipts(sweep, due), connection);
         Long deleted =
@@ -162,7 +164,7 @@ public class FactoryDeleter extends KeyDeleter {
    * Omits the change log's key, which a clear without a prefix matches. Deleting the log would make
    * all values that are about to be stored count as outdated.
    */
-  private static List<byte[]> withoutLog(List<byte[]> keys) {
+  private static List<byte[]> withoutChangeLogKey(List<byte[]> keys) {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();
   }
 
@@ -179,7 +181,7 @@ public class FactoryDeleter extends KeyDeleter {
           .buffer(BATCH_SIZE)
           .concatMapDelayError(
               found -> {
-                List<byte[]> due = sweep.beginBatch(withoutLog(found));
+                List<byte[]> due = sweep.beginBatch(withoutChangeLogKey(found));
                 return unlink(redis, receipts(sweep, due))
                     .onErrorReturn(failure -> !FactoryRoute.isOutage(failure), 0L)
                     .then(unlink(redis, due.toArray(byte[][]::new)))

@@ -56,7 +56,7 @@ final class InterceptedWrites {
   @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own)
       throws Throwable {
     AdoptedPut put = new AdoptedPut(writes, key, value, ttl, own);
-    Bypass bypass = unprotectedPut(key);
+    Bypass bypass = bypassForPut(key);
     if (bypass == null) {
       storeWriters.outbox().put(put);
     } else if (!put.tryHandleAsFill()) {
@@ -65,7 +65,7 @@ final class InterceptedWrites {
         if (change.revokes()) {
           cache.writes().revokeLeases(change);
         } else {
-          cache.writes().detach(change.range());
+          cache.writes().stopSharingLoads(change.range());
         }
       }
       own.send();
@@ -74,7 +74,7 @@ final class InterceptedWrites {
   }
 
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
-    if (unprotectedPut(key) != null) {
+    if (bypassForPut(key) != null) {
       return call.proceed();
     }
     return storeWriters
@@ -93,7 +93,7 @@ final class InterceptedWrites {
   }
 
   @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
-    Bypass bypass = unprotectedWrite(range);
+    Bypass bypass = bypassForWrite(range);
     if (bypass != null) {
       if (bypass.revokes()) {
         CommitRevocations.revokeInBackground(
@@ -160,7 +160,7 @@ final class InterceptedWrites {
    * Returns non-null if a write may go straight to the application's writer: protection is off, no
    * background put of these keys is pending, and there is no outbox, which needs ordered writes.
    */
-  private @Nullable Bypass unprotectedWrite(KeyRange range) {
+  private @Nullable Bypass bypassForWrite(KeyRange range) {
     Bypass bypass = cache.bypass();
     return bypass == null
             || storeWriters.hasOutbox()
@@ -169,9 +169,10 @@ final class InterceptedWrites {
         : bypass;
   }
 
-  private @Nullable Bypass unprotectedPut(byte[] key) {
-    Bypass bypass = unprotectedWrite(KeyRange.key(key));
-    return bypass == null || cache.writes().mayChange(writes.toEngineRange(KeyRange.key(key)))
+  private @Nullable Bypass bypassForPut(byte[] key) {
+    Bypass bypass = bypassForWrite(KeyRange.key(key));
+    return bypass == null
+            || cache.writes().hasUnfinishedWrite(writes.toEngineRange(KeyRange.key(key)))
         ? null
         : bypass;
   }

@@ -55,7 +55,7 @@ final class ProtectedRead {
     this.writerKey = new WriterKey(writer, cache, key);
   }
 
-  private @Nullable WriterRead observer() {
+  private @Nullable WriterRead beginRead() {
     OutboxDeliveries.await();
     WriterRead read = WriterRead.current();
     if (read != null) {
@@ -65,7 +65,7 @@ final class ProtectedRead {
   }
 
   byte @Nullable [] get(MethodInvocation call) {
-    WriterRead read = observer();
+    WriterRead read = beginRead();
     byte[] replayed = read == null ? null : read.onRead(key);
     if (replayed != null) {
       return replayed;
@@ -116,7 +116,7 @@ final class ProtectedRead {
   }
 
   CompletableFuture<?> retrieve(MethodInvocation call) {
-    WriterRead read = observer();
+    WriterRead read = beginRead();
     byte[] replayed = read == null ? null : read.onRead(key);
     if (replayed != null) {
       return completedFuture(replayed);
@@ -165,7 +165,7 @@ final class ProtectedRead {
 
   /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
-    WriterRead read = observer();
+    WriterRead read = beginRead();
     WriterRead.Reply miss = read == null ? null : read.takeRejected(key);
     EarlyRefreshHit due = null;
     if (miss != null) {

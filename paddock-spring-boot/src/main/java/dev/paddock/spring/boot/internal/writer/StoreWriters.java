@@ -42,7 +42,7 @@ public final class StoreWriters {
   }
 
   public static StoreWriters of(AdoptedStore store) {
-    return store.stateOf(StoreWriters.class, StoreWriters::new);
+    return store.getOrCreateAttachment(StoreWriters.class, StoreWriters::new);
   }
 
   WriterBinding bind(RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
@@ -108,7 +108,7 @@ public final class StoreWriters {
    * Resends unconfirmed writes as evictions on a spare connection. The consumer receives the task
    * that closes that connection.
    */
-  public CompletableFuture<?> finishOnSpare(Consumer<Runnable> lastStep) {
+  public CompletableFuture<?> resendOnSpareConnection(Consumer<Runnable> lastStep) {
     List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();
     SpareRoute spare =
         unfinished.isEmpty() || standardWriter == null || store.isClosed()

@@ -73,7 +73,7 @@ record UnprotectedKey(
   /** Returns whether the writer may lock while it loads, which would block an extra read. */
   private boolean mayLock(MethodInvocation call) {
     RedisCacheWriter target = writer.target();
-    return SpringInternals.isDefault(target)
+    return SpringInternals.isDefaultWriter(target)
         ? SpringInternals.mayLock(target)
         : !AopUtils.getMostSpecificMethod(call.getMethod(), target.getClass()).isDefault();
   }
@@ -137,12 +137,12 @@ record UnprotectedKey(
   /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
   private byte[] store(byte[] value, @Nullable Duration ttl) {
     // The writer's get-or-load stores only if the key is missing, and then returns the same array.
-    boolean wasStored =
+    boolean alreadyPresent =
         writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false) != value;
     if (observation != null) {
-      observation.onCheck(wasStored);
+      observation.recordCheckedLoad(alreadyPresent);
     }
-    if (wasStored) {
+    if (alreadyPresent) {
       writer.target().put(cache.name(), key, value, ttl);
     } else {
       writer.statistics().incPuts(cache.name());

@@ -46,7 +46,7 @@ public abstract sealed class WriterBinding {
 
   static WriterBinding of(
       RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
-    return SpringInternals.isDefault(target) && shared.store().route().isPlain()
+    return SpringInternals.isDefaultWriter(target) && shared.store().route().isPlain()
         ? new Direct(target, shared, prefixes)
         : new Indirect(target, shared, prefixes);
   }
@@ -56,7 +56,7 @@ public abstract sealed class WriterBinding {
       Shared shared,
       Function<String, @Nullable String> prefixes,
       Placement placement) {
-    boolean standard = SpringInternals.isDefault(target);
+    boolean standard = SpringInternals.isDefaultWriter(target);
     this.target = target;
     this.withoutStatistics =
         standard ? target.withStatisticsCollector(CacheStatisticsCollector.none()) : target;

@@ -39,7 +39,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   }
 
   /** Starts checking that no commit has outdated the data that this thread's load will read. */
-  CompletableFuture<Boolean> checkLoad() {
+  CompletableFuture<Boolean> startStalenessCheck() {
     StalenessCheck check = writer.recorder().checkOfLoad(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
   }
@@ -47,7 +47,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   /** Returns whether loaded values are dropped because the circuit breaker is open. */
   boolean skipsFills() {
     Circuit circuit = circuit();
-    return circuit != null && circuit.openedBy() != null && cache.bypass() == null;
+    return circuit != null && circuit.lastTimeoutIfOpen() != null && cache.bypass() == null;
   }
 
   /**

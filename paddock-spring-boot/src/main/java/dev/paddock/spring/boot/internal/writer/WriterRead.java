@@ -48,7 +48,7 @@ public final class WriterRead {
       }
     }
 
-    AppKey.SharingScope reach() {
+    AppKey.SharingScope sharingScope() {
       return switch (state) {
         case ANSWERED -> AppKey.SharingScope.FLEET;
         case UNTRUSTED -> AppKey.SharingScope.PROCESS;
@@ -80,9 +80,9 @@ public final class WriterRead {
   private volatile @Nullable Thread replyThread;
   private int reads;
   private volatile @Nullable AdoptedCache accessedCache;
-  private byte @Nullable [] replay;
+  private byte @Nullable [] valueToReplay;
   private @Nullable Reply syncReply;
-  private @Nullable Reply rejected;
+  private @Nullable Reply rejectedReply;
   private boolean receivedSharedValue;
   private volatile byte @Nullable [] bypassedKey;
   private volatile @Nullable Observation observation;
@@ -112,7 +112,7 @@ public final class WriterRead {
    */
   public WriterRead replaying(byte[] value) {
     WriterRead again = new WriterRead(cache, key);
-    again.replay = value;
+    again.valueToReplay = value;
     again.reads = reads;
     again.reply = reply;
     return again;
@@ -120,18 +120,18 @@ public final class WriterRead {
 
   /** Returns the value given to {@link #replaying}, or null if this read must go to Redis. */
   byte @Nullable [] onRead(byte[] key) {
-    if (replay == null) {
+    if (valueToReplay == null) {
       reads++;
       return null;
     }
     // On another thread, a per-call prefix may yield a different key for the same lookup.
     return reads == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
-        ? replay
+        ? valueToReplay
         : null;
   }
 
   void onReply(Reply received) {
-    if (replay == null) {
+    if (valueToReplay == null) {
       replyThread = Thread.currentThread();
       reply = received;
     }
@@ -147,8 +147,8 @@ public final class WriterRead {
    * Returns false if the first lookup was an ordinary miss.
    */
   public boolean rejectSyncReply() {
-    rejected = syncReply;
-    return rejected != null;
+    rejectedReply = syncReply;
+    return rejectedReply != null;
   }
 
   void onSharedValue() {
@@ -164,11 +164,11 @@ public final class WriterRead {
    * Returns and clears the reply that {@link #rejectSyncReply} saved for this key, or returns null.
    */
   @Nullable Reply takeRejected(byte[] key) {
-    Reply first = rejected;
+    Reply first = rejectedReply;
     if (first == null || !Arrays.equals(first.writerKey().key(), key)) {
       return null;
     }
-    rejected = null;
+    rejectedReply = null;
     return first;
   }
 
@@ -179,7 +179,7 @@ public final class WriterRead {
 
   /** Returns whether this repeats a protected lookup, and so must not read from Redis again. */
   boolean isRepeat() {
-    return replay != null || rejected != null;
+    return valueToReplay != null || rejectedReply != null;
   }
 
   /** Notes a read of a cache whose protection is off. */
@@ -206,7 +206,7 @@ public final class WriterRead {
   }
 
   /** Returns the engine of the cache that this lookup read, or null unless it has a load limit. */
-  public dev.paddock.@Nullable Cache<Object, Object> limitedEngine() {
+  public dev.paddock.@Nullable Cache<Object, Object> engineWithLoadLimit() {
     AdoptedCache cache = accessedCache;
     return cache != null && cache.engine().configuration().loadLimit() != null
         ? cache.engine()

@@ -41,7 +41,7 @@ final class FactoryRouteTest {
   @Test
   void offShardCommands_areBounded_andHoldUpNeitherTheirCallerNorThePool() {
     try (FactoryRoute.CallerThread caller = route.useCallerThread()) {
-      for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD; i++) {
+      for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD_COMMANDS; i++) {
         assertThat(sendOffShard()).isNotDone();
       }
       caller.sendUntil(() -> false);

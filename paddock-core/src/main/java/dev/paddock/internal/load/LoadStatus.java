@@ -11,7 +11,7 @@ package dev.paddock.internal.load;
  * @param usualMillis how long such a load usually takes; 0 if that is unknown
  * @param hedges how many loads of the key were overdue before this one started
  */
-record LoadNote(long usualMillis, int hedges, Phase phase) {
+record LoadStatus(long usualMillis, int hedges, Phase phase) {
   private static final int MAX_HEDGES = 20;
   private static final long MAX_MILLIS = 86_400_000;
 
@@ -23,7 +23,7 @@ record LoadNote(long usualMillis, int hedges, Phase phase) {
     COMMITTING
   }
 
-  LoadNote {
+  LoadStatus {
     usualMillis = Math.min(usualMillis, MAX_MILLIS);
     hedges = Math.min(hedges, MAX_HEDGES);
   }
@@ -39,7 +39,7 @@ record LoadNote(long usualMillis, int hedges, Phase phase) {
     return usualMillis * 1000 + hedges * 10L + digit;
   }
 
-  static LoadNote decode(long note) {
+  static LoadStatus decode(long note) {
     Phase phase =
         switch ((int) (note % 10)) {
           case 1 -> Phase.QUEUED;
@@ -47,6 +47,6 @@ record LoadNote(long usualMillis, int hedges, Phase phase) {
           case 4 -> Phase.COMMITTING;
           default -> Phase.WITH_CONNECTION;
         };
-    return new LoadNote(note / 1000, (int) (note % 1000 / 10), phase);
+    return new LoadStatus(note / 1000, (int) (note % 1000 / 10), phase);
   }
 }

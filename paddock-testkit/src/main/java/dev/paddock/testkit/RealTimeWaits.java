@@ -14,11 +14,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Waits in real time, with a timeout that is generous enough for a slow machine. */
-final class RealTime {
+final class RealTimeWaits {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 5;
 
-  private RealTime() {}
+  private RealTimeWaits() {}
 
   /** Blocks until a stage completes, and throws an AssertionError on timeout or interrupt. */
   static <T extends @Nullable Object> T await(CompletionStage<T> stage) {

@@ -11,13 +11,13 @@ import org.springframework.cache.CacheManager;
 import org.springframework.core.env.Environment;
 
 /** Creates the caches of annotated methods, and their codecs, once all singletons exist. */
-public final class StartCheck implements SmartInitializingSingleton {
+public final class CacheInitializer implements SmartInitializingSingleton {
 
   private final CacheMethods methods;
   private final CacheManager manager;
   private final Environment environment;
 
-  public StartCheck(CacheMethods methods, CacheManager manager, Environment environment) {
+  public CacheInitializer(CacheMethods methods, CacheManager manager, Environment environment) {
     this.methods = methods;
     this.manager = manager;
     this.environment = environment;

@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** Waits for real servers to reach a state, such as the end of a failover. */
-final class Servers {
+final class ServerPolling {
   private static final long POLL_MILLIS = 20;
 
-  private Servers() {}
+  private ServerPolling() {}
 
   /**
    * Polls a condition until it holds. A failed command counts as false, because its server may just
