@@ -243,7 +243,6 @@ final class CacheWorkload {
       try {
         caches.get(key % 2).invalidate(key);
         acknowledged = true;
-        counts.increment("invalidations");
       } catch (StoreException e) {
         acknowledged = false;
         counts.increment("invalidations.unacknowledged");

@@ -266,7 +266,7 @@ final class FaultInjector {
       deployment.awaitStable();
     } finally {
       time.end(System.nanoTime() + GRACE_AFTER_FAULT_NANOS);
-      workerPool.updateServerPids(deployment.pids());
+      workerPool.updateServerPids();
     }
     return () -> {};
   }

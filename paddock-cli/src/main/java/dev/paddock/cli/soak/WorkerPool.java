@@ -186,11 +186,11 @@ final class WorkerPool implements AutoCloseable {
   }
 
   /** Sends the workers the current server PIDs, which they kill if the coordinator dies. */
-  void updateServerPids(List<Long> now) {
+  void updateServerPids() {
     for (Worker worker : workers) {
       if (worker.process().isAlive()) {
         try {
-          worker.process().sendLine(Json.write(new Instruction.UpdateServerPids(now)));
+          worker.process().sendLine(Json.write(new Instruction.UpdateServerPids(pids.get())));
         } catch (IOException e) {
           stderr.println("Worker " + worker.name + " is unreachable: " + e.getMessage());
         }
