@@ -48,7 +48,8 @@ final class ClaimMutations {
             "outage-load-outlives-write",
             "callers share a load without Redis that began before their own process's write",
             REVOCATIONS_FILE,
-            "valueAndSignalKeys(changed)\n" + "          .forEach(key -> flights.inProcessKeys().remove(unconfirmed.toStoreKey(key)));",
+            "valueAndSignalKeys(changed)\n"
+                + "          .forEach(key -> flights.inProcessKeys().remove(unconfirmed.toStoreKey(key)));",
             ""),
         of(
             "replay-ignores-later-put",
