@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * The validated settings of a cache, with all defaults filled in. {@link CacheBuilder} describes
  * each setting.
  *
- * @param name the name of the cache
  * @param codec converts values to and from bytes
  * @param keyFormat converts keys to bytes
  * @param loader the cache's own loader; null if it has none or has a bulk loader

@@ -183,11 +183,7 @@ public sealed interface CacheEvent {
    */
   record SourceOverloaded(String cache, String key) implements CacheEvent {}
 
-  /**
-   * A load ended. It is emitted once for each {@link LoadStarted}.
-   *
-   * @param duration how long it took
-   */
+  /** A load ended. It is emitted once for each {@link LoadStarted}. */
   record LoadEnded(String cache, String key, Duration duration, LoadEnd end)
       implements CacheEvent {}
 
@@ -275,7 +271,6 @@ public sealed interface CacheEvent {
    * skip that shard until it responds again.
    *
    * @param cache the name of the cache whose command caused the change
-   * @param key the key of that command
    * @param open true if the circuit breaker opened, false if it closed
    */
   record BreakerChanged(String cache, String key, boolean open) implements CacheEvent {}

@@ -8,7 +8,6 @@ package dev.paddock;
  * A state in which a cache does not cache or does not protect its source. See {@link
  * Paddock#problems()}.
  *
- * @param cache the name of the cache
  * @param kind what is wrong
  * @param message the cause and the remedy
  */

@@ -30,7 +30,6 @@ public sealed interface FenceOutcome {
    * The write was rejected, because the resource has already accepted a greater token, or the same
    * token from another lease.
    *
-   * @param token the token of the write
    * @param lastToken the last token accepted
    */
   record Rejected(long token, long lastToken) implements FenceOutcome {}

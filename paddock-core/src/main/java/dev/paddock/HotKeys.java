@@ -49,7 +49,6 @@ public final class HotKeys implements PaddockListener {
   /**
    * The statistics of one key.
    *
-   * @param cache the name of the cache
    * @param key the full key in the store
    * @param loads how many of its loads ended in this process
    * @param loadTime the total duration of those loads

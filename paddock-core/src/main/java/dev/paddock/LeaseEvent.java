@@ -16,7 +16,6 @@ public sealed interface LeaseEvent {
   /**
    * A lease was acquired.
    *
-   * @param name the name of the lock
    * @param token its fencing token
    * @param waited how long the caller waited, including the request
    */
@@ -26,7 +25,6 @@ public sealed interface LeaseEvent {
    * A caller did not get the lease because someone else held it. One slow holder or many short ones
    * can use up its {@code waitTime}.
    *
-   * @param name the name of the lock
    * @param waited how long the caller waited, including the request
    */
   record Refused(String name, Duration waited) implements LeaseEvent {}
@@ -34,7 +32,6 @@ public sealed interface LeaseEvent {
   /**
    * A lease was extended, by renewal or by its holder.
    *
-   * @param name the name of the lock
    * @param token its fencing token
    */
   record Extended(String name, long token) implements LeaseEvent {}
@@ -42,9 +39,7 @@ public sealed interface LeaseEvent {
   /**
    * A lease was lost before its holder released it.
    *
-   * @param name the name of the lock
    * @param token its fencing token
-   * @param reason why it was lost
    */
   record Lost(String name, long token, LossReason reason) implements LeaseEvent {}
 
@@ -69,10 +64,7 @@ public sealed interface LeaseEvent {
   /**
    * The holder released a lease. A small margin means that a slower call would lose its lock.
    *
-   * @param name the name of the lock
    * @param token its fencing token
-   * @param outcome how it ended
-   * @param held how long it was held
    * @param margin the validity that was left; zero or negative if the lease had expired
    */
   record Ended(String name, long token, LeaseOutcome outcome, Duration held, Duration margin)
@@ -82,16 +74,13 @@ public sealed interface LeaseEvent {
    * A store operation failed. If an acquire or a release may have taken effect, Paddock retries a
    * release in the background.
    *
-   * @param name the name of the lock
    * @param operation {@code ACQUIRE}, {@code EXTEND}, {@code RELEASE} or {@code INSPECT}
-   * @param error the failure
    */
   record StoreFailed(String name, String operation, StoreException error) implements LeaseEvent {}
 
   /**
    * A background release has finished. It follows a failed acquire or release.
    *
-   * @param name the name of the lock
    * @param owner the {@linkplain Lease#uniqueId() unique ID} of the lease
    * @param released whether the store had a lease to release; null if it did not respond before the
    *     lease expired

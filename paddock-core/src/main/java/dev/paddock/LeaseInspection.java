@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * A report of who holds a lease, from {@link LeaseLock#inspect}. Use it only for diagnostics,
  * because it may already be outdated.
  *
- * @param name the name of the lock
  * @param verdict the combined state of all nodes
  * @param nodes the state of each node, in configuration order
  */

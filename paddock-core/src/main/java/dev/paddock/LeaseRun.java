@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of running work under a lease, as with {@link LeaseLock#runIfAcquired}.
  *
- * @param <T> the type of the result
  * @param ran whether the work ran; false if it was skipped because the lease was taken
  * @param value the result of the work; null if it was skipped or has no result
  * @param outcome how the lease ended; null if the work was skipped. After any outcome other than

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Work that runs under a lease and returns a result. See {@link LeaseLock#callIfAcquired}.
  *
- * @param <T> the type of the result
  * @param <X> the type of exception that the work may throw
  */
 @FunctionalInterface

@@ -7,7 +7,6 @@ package dev.paddock;
 /**
  * One process's view of a {@link LoadLimit}. See {@link Paddock#loadLimits()}.
  *
- * @param name the name of the limit
  * @param permits the size in effect for the fleet
  * @param held the permits that this process holds, in use or not
  * @param running the permits that its loads are using

@@ -84,7 +84,6 @@ public final class Deadlines {
     queues[(hash ^ (hash >>> 16)) & (QUEUE_COUNT - 1)].add(deadline);
   }
 
-  /** Expires all pending deadlines immediately. */
   public void expireAll() {
     for (Queue queue : queues) {
       queue.expireAll();

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reply to an {@link AcquireRequest}.
  *
- * @param status the outcome of the request
  * @param epoch the epoch of the lease for a grant, {@code STALE}, {@code WAIT} and {@code
  *     COOLDOWN}; otherwise 0. A change of epoch shows a waiter that the load it waited for was
  *     invalidated, or that it missed the result.

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request for a key's value if it is fresh, and otherwise for the lease to load it.
  *
- * @param key the key of the value
  * @param owner 128 random bits as 32 lowercase hexadecimal digits, unique to this acquisition; the
  *     store uses it to recognize a resent request
  * @param leaseMillis how long the lease lasts if it is granted; at least 1

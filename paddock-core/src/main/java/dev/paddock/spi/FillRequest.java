@@ -10,7 +10,6 @@ import static java.util.Objects.requireNonNull;
  * A request to store a loaded value and release its lease. The store rejects the value if a put, an
  * invalidation or a newer load has made it obsolete.
  *
- * @param key the key of the value
  * @param owner the owner of the lease under which the value was loaded
  * @param entry the value, with the epoch and seq of that lease
  * @param ttlMillis how long the store keeps the value (its hard TTL); at least 1

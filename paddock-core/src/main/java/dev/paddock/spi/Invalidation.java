@@ -10,7 +10,6 @@ import java.util.Arrays;
  * An invalidation that any process on the same store can send, without having built the cache.
  *
  * @param kind what is invalidated
- * @param cache the name of the cache
  * @param target the cache's {@link StoreKey#space()}, followed by the key, the tag or nothing
  * @param marginMillis the cache's {@code holdOff} for a key, otherwise its {@code tagSkew}
  * @param markerTtlMillis how long the invalidation timestamp is kept; 0 for a key

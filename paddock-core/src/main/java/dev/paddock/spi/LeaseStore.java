@@ -42,7 +42,6 @@ public interface LeaseStore {
    * Returns the timeout for a whole operation. Override it if an operation sends several commands
    * in sequence.
    *
-   * @param commandTimeout the timeout for one command
    * @return the command timeout, by default
    */
   default Duration patience(Duration commandTimeout) {

@@ -74,7 +74,6 @@ public final class ReplayQueue<T> {
   /**
    * Creates an empty queue.
    *
-   * @param env timers and randomness
    * @param capacity the maximum number of targets; at least 1
    * @param shardOf groups targets that tend to fail together; groups never wait for each other
    */

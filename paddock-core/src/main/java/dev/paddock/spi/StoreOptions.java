@@ -9,7 +9,6 @@ import java.time.Duration;
 /**
  * The timeouts that a builder passes to a store.
  *
- * @param connectTimeout the timeout for connecting
  * @param commandTimeout the timeout of one command; a store may drop a command that it could not
  *     send within this time
  */

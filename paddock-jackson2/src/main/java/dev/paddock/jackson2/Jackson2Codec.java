@@ -77,8 +77,6 @@ import org.jspecify.annotations.Nullable;
  * {@code null}, or followed by anything but whitespace. Encoding rejects a value that would become
  * {@code null}, such as an empty {@code Optional}; return null from the loader instead. Exception
  * messages name types and properties but never quote data, so Jackson's own messages are omitted.
- *
- * @param <V> the type of the values
  */
 public final class Jackson2Codec<V> implements Codec<V> {
   private static final int MAX_SCHEMA_VERSION = 999_999_999;

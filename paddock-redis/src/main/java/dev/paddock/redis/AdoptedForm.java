@@ -42,7 +42,6 @@ public final class AdoptedForm {
    * Opens a store of adopted values, like {@link RedisFillStore#open}.
    *
    * @param transport the connection, which the store owns and closes, also when this fails
-   * @param environment clocks and timers
    */
   public static RedisFillStore open(
       RedisTransport transport, Environment environment, StoreOptions options) {
@@ -53,7 +52,6 @@ public final class AdoptedForm {
    * Opens a store of adopted values without blocking, like {@link RedisFillStore#openAsync}.
    *
    * @param transport the connection, which the store owns and closes, also when this fails
-   * @param environment clocks and timers
    */
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {

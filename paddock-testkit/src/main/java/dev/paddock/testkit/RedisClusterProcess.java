@@ -47,7 +47,6 @@ public final class RedisClusterProcess implements AutoCloseable {
   private static final int MASTERS = 3;
   private static final int NODES = 2 * MASTERS;
 
-  /** The offset from a node's client port to its cluster bus port. */
   private static final int BUS_PORT_OFFSET = 10_000;
 
   private static final int PORT_MIN = 12_000;

@@ -39,7 +39,6 @@ public final class SelfSignedCertificate {
   /**
    * Generates a certificate.
    *
-   * @param folder the directory for its files
    * @throws IllegalStateException if keytool fails; the message includes its output
    * @throws UncheckedIOException if a file can't be written
    */

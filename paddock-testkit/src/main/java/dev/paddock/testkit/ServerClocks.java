@@ -178,7 +178,6 @@ public final class ServerClocks {
   /**
    * Sets the offset of a server's clock, with immediate effect.
    *
-   * @param port the server's port
    * @param ahead how far the clock is ahead of the real time; negative if it is behind
    */
   public void set(int port, Duration ahead) {

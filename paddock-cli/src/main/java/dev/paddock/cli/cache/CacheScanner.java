@@ -81,7 +81,6 @@ final class CacheScanner {
   /**
    * The result of sampling a cache's keys.
    *
-   * @param hasValues whether any value was found
    * @param tagged whether a value has tags, which proves that the cache uses tagLag
    * @param complete whether the scan finished or saw enough values
    * @param otherPrefix another prefix under which this cache name was found, or null

@@ -46,7 +46,6 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     }
   }
 
-  /** Returns this experiment with a fleet of a fixed size. */
   ColdStart withProcesses(int fleetSize) {
     return new ColdStart(variant, fleetSize);
   }

@@ -45,7 +45,6 @@ interface Experiment {
     return names.isEmpty() || names.contains(name());
   }
 
-  /** Adapts the user's settings to this experiment. */
   default Settings effectiveSettings(Settings given) {
     return usesConnectionLimit() ? given : given.withUnlimitedSource();
   }

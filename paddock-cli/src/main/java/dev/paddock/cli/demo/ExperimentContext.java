@@ -21,7 +21,6 @@ final class ExperimentContext {
 
   private static final int WARM_UP_ROUNDS = 2;
 
-  /** The timeline row for server faults. */
   static final String SERVERS_ROW = "servers";
 
   private static final long RECONNECT_TIMEOUT_MICROS = TimeUnit.SECONDS.toMicros(30);

@@ -45,7 +45,6 @@ public final class LiveDemo implements AutoCloseable {
   private @Nullable Topology topology;
   private boolean adjustableClock;
 
-  /** Returns the available experiments as a JSON array. */
   public static String experimentsJson() {
     List<ExperimentInfo> entries = new ArrayList<>();
     for (Experiment each : Experiments.all()) {

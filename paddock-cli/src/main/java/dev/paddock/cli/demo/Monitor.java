@@ -41,12 +41,7 @@ final class Monitor implements AutoCloseable {
   private final RedisCommands<String, String> monitorConnection;
   private final OutputHandler handler;
 
-  /**
-   * Connects to the server. Monitoring starts with {@link #begin}.
-   *
-   * @param lines receives each line of output
-   * @param onClose runs when the connection closes
-   */
+  /** Connects to the server. Monitoring starts with {@link #begin}. */
   Monitor(SharedResources shared, RedisURI uri, Consumer<String> lines, Runnable onClose) {
     handler = new OutputHandler(lines, onClose);
     client =

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(WorkerMessage.Exited.class)
 })
 sealed interface WorkerMessage {
-  /** The worker is connected and ready for instructions. */
   record Ready() implements WorkerMessage {}
 
   /**
@@ -113,7 +112,6 @@ sealed interface WorkerMessage {
       @Nullable String detail)
       implements WorkerMessage {}
 
-  /** The worker failed unexpectedly. */
   record Failed(String message) implements WorkerMessage {}
 
   /** The worker has exited. The coordinator adds this message to the journal itself. */

@@ -41,7 +41,6 @@ enum Feature {
           + " +config|get +script|exists +cluster|info"
           + " +cluster|keyslot");
 
-  /** The rules that every feature needs. */
   static final String COMMON_RULES =
       "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
           + " +unsubscribe";

@@ -19,7 +19,6 @@ final class FreshnessCheck {
    */
   record Invalidation(long version, long startNanos, long endNanos) {}
 
-  /** A read that returned a value. */
   record Read(String worker, int key, long startNanos, long endNanos, long version) {}
 
   private FreshnessCheck() {}

@@ -552,6 +552,5 @@ final class History {
     long unfenced(int register);
   }
 
-  /** The event counts and the first violations. */
   record Findings(Map<String, Long> counts, List<Violation> violations) {}
 }

@@ -99,7 +99,6 @@ final class LoadCheck {
     return reasons;
   }
 
-  /** Checks the loads of one key. */
   static Outcome check(
       List<Load> loads,
       List<Reason> invalidations,

@@ -22,7 +22,6 @@ final class RegisterCheck {
    * An update that the database acknowledged.
    *
    * @param token the fencing token of the writer's lease
-   * @param value the value written
    */
   record Update(long token, long value, long atNanos) {}
 

@@ -129,7 +129,6 @@ sealed interface WorkerMessage {
    * The worker tried to increment a database counter.
    *
    * @param token the fencing token of its lease
-   * @param value the value written
    */
   record RegisterUpdate(
       boolean fenced, int register, long token, long value, long atNanos, WriteOutcome outcome)
@@ -146,6 +145,5 @@ sealed interface WorkerMessage {
   /** The worker has finished all calls, and reports its event counts. */
   record Done(Map<String, Long> counts) implements WorkerMessage {}
 
-  /** The worker failed unexpectedly. */
   record Failed(String message) implements WorkerMessage {}
 }

@@ -92,7 +92,6 @@ public final class Address {
     return redlock ? redlockGroup(longestLease) : LettuceRedis.leases(uris.get(0));
   }
 
-  /** Returns the Redlock group of these servers. */
   public LettuceRedlock redlockGroup(Duration longestLease) {
     LettuceRedlock all =
         uris.size() == 1 ? LettuceRedis.redlock(uris.get(0)) : LettuceRedis.redlock(uris);

@@ -67,7 +67,6 @@ public final class MasterConnections implements AutoCloseable {
     throw failed == null ? new StoreException("no server was specified", null, false) : failed;
   }
 
-  /** Returns the connection to the master that owns the key. */
   public StatefulRedisConnection<byte[], byte[]> forKey(byte[] key) {
     StatefulRedisConnection<byte[], byte[]> entry = connectToAny();
     if (!isCluster(entry)) {

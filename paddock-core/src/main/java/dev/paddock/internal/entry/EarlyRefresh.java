@@ -77,7 +77,6 @@ public final class EarlyRefresh {
    *
    * @param leftMillis the time until the value expires
    * @param spanMillis the value's whole TTL
-   * @param loadMillis how long its load took
    * @param random uniform in [0, 1)
    */
   public static boolean isDue(

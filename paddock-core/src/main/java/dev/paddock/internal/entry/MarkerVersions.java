@@ -32,7 +32,6 @@ final class MarkerVersions {
   /**
    * The last observed state of a marker.
    *
-   * @param sentNanos when the read was sent
    * @param sinceNanos when this process first saw this version
    */
   record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}

@@ -17,7 +17,6 @@ import java.nio.file.Path;
  * @param tokenBase added to the store's fencing tokens
  */
 public record LeaseIdentity(String holder, long tokenBase) {
-  /** Returns {@code host:pid} of this process. */
   public static String hostAndPid() {
     return DefaultLabel.LABEL;
   }

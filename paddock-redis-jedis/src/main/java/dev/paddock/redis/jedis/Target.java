@@ -29,7 +29,6 @@ import redis.clients.jedis.SslVerifyMode;
  * @param primaryName the primary's name in the Sentinels' configuration; null without Sentinels
  * @param cluster whether the hosts are known to be cluster nodes; a single host may still be one
  * @param config the settings for data servers; their timeouts are ignored
- * @param sentinelConfig the settings for Sentinels
  */
 record Target(
     List<HostAndPort> hosts,

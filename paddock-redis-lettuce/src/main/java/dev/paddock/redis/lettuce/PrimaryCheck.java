@@ -98,7 +98,6 @@ final class PrimaryCheck {
     }
   }
 
-  /** Returns whether a reply to ROLE comes from a replica. */
   static boolean isReplica(List<byte[]> role) {
     return !role.isEmpty() && new String(role.get(0), US_ASCII).equals("slave");
   }

@@ -69,7 +69,6 @@ public record RedisAddress(
     return address;
   }
 
-  /** Parses the URI of Redlock servers. */
   public static RedisAddress parseRedlock(String text) {
     if (!RedisUriText.hasRedlockScheme(text)) {
       throw malformed("it does not begin with redlock:// or redlocks://");

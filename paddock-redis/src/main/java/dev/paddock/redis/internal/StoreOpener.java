@@ -15,7 +15,6 @@ import java.time.Duration;
 public interface StoreOpener<S> {
   S open(RedisTransport transport, Environment environment, StoreOptions options);
 
-  /** Opens the store, and closes the transport if that fails. */
   default S openOrClose(
       RedisTransport transport, String server, Environment environment, StoreOptions options) {
     try {
@@ -29,7 +28,6 @@ public interface StoreOpener<S> {
     }
   }
 
-  /** Returns the options with what is left of the connect timeout. */
   static StoreOptions withRemainingConnectTimeout(
       Environment environment, long startNanos, StoreOptions options) {
     long left = options.connectTimeout().toNanos() - (environment.nanoTime() - startNanos);

@@ -32,7 +32,6 @@ public final class TopologyRefresh {
     this.read = read;
   }
 
-  /** Creates an instance for a blocking read. */
   public static TopologyRefresh blocking(
       Environment environment, Executor executor, Runnable read) {
     return new TopologyRefresh(

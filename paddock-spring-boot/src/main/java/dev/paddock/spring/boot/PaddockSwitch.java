@@ -30,7 +30,6 @@ public interface PaddockSwitch {
    * the caches that a manager derives from it, such as one for each tenant.
    *
    * @param cache the name of a cache or cache-aside
-   * @param mode the new mode
    * @throws IllegalArgumentException if the name is empty or has control characters
    * @throws IllegalStateException if 1,024 other caches have been switched by name
    */

@@ -52,7 +52,6 @@ public final class ChildJvm {
     this.input = process.outputWriter(UTF_8);
   }
 
-  /** Prepares a JVM that runs a main class. */
   public static ProcessBuilder builder(
       List<String> jvmOptions, String mainClass, String... arguments) {
     List<String> words = new ArrayList<>();

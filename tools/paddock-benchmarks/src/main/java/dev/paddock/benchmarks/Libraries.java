@@ -40,7 +40,6 @@ final class Libraries {
   static final List<Contender> REDIS_LIBRARIES =
       List.of(Contender.SPRING, Contender.SPRING_LOCKING, Contender.REDISSON, Contender.JETCACHE);
 
-  /** The libraries that cache values in local memory. */
   static final List<Contender> LOCAL_CACHE_LIBRARIES =
       List.of(Contender.CAFFEINE, Contender.REDISSON_NEAR, Contender.JETCACHE_TWO_LEVELS);
 

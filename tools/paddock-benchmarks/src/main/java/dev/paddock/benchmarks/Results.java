@@ -65,7 +65,6 @@ record Results(
         run, updates == null ? List.of() : List.of(Json.read(updates.toString(), Update[].class)));
   }
 
-  /** Returns the names of the benchmarks that have results. */
   List<String> benchmarks() {
     return run.lines().stream().map(ResultLine::benchmark).distinct().toList();
   }

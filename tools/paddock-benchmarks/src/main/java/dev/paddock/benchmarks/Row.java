@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of one result.
  *
- * @param benchmark the benchmark that measures it
  * @param id the JSON field {@code what}; scripts select rows by it, so it never changes
  * @param label the name in tables and charts
  * @param unit empty for a count

@@ -214,10 +214,8 @@ final class Rows {
     }
   }
 
-  /** The rows for one {@link Mix}. */
   record Traffic(Row rate, Row loads) {}
 
-  /** The rows for one {@link SpringClears.Rate}. */
   record Clears(Row loads, Row staleReads, Row mean, Row p99) {}
 
   private Rows() {}

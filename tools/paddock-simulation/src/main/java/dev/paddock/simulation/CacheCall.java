@@ -175,7 +175,6 @@ final class CacheCall {
     }
   }
 
-  /** Checks the answer of a read. */
   CompletableFuture<@Nullable String> checkRead(CompletableFuture<@Nullable String> future) {
     return future.whenComplete(
         (value, error) -> {

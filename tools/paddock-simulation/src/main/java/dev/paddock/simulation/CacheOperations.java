@@ -198,7 +198,6 @@ final class CacheOperations {
     }
   }
 
-  /** Changes the row in the source of truth. */
   void changeRow() {
     long version = oracle.change();
     world.trace.add("source", () -> "is at version " + version);

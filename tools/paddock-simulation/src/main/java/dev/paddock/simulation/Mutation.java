@@ -14,7 +14,6 @@ import java.util.stream.Stream;
 /**
  * A deliberate bug that the simulation must detect. It is applied to a copy of a source file.
  *
- * @param description a description of the bug
  * @param file the source file, relative to the repository's root
  * @param worlds the worlds in which to look for the bug
  */

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * options of the call that produced it (I15).
  */
 final class Values {
-  /** The padding of a large value, in bytes. */
   static final int LARGE_PADDING_BYTES = 100;
 
   /** The prefix of values that a client without Paddock has written. */

@@ -120,7 +120,6 @@ abstract class World {
   /** Called after a server has lost data or has been rolled back to older data. */
   abstract void onDataLost(int server, boolean rolledBack);
 
-  /** Called just before a server's clock jumps. */
   abstract void beforeClockJump(int server);
 
   abstract void start();

@@ -14,6 +14,5 @@ import org.springframework.cache.interceptor.CacheOperationInvoker;
 public interface CallObserver {
   @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
 
-  /** Runs the put of a {@code CachePut} method. */
   void runCachePut(CachedCall call, Cache cache, Object key, Runnable put);
 }

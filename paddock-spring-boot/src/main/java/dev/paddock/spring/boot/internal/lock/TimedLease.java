@@ -46,7 +46,6 @@ public final class TimedLease {
     return timed;
   }
 
-  /** Returns the lease time to request for a time to live. */
   public static Duration leaseTime(Duration timeToLive) {
     return timeToLive.compareTo(MIN_LEASE_TIME) < 0 ? MIN_LEASE_TIME : capAtMax(timeToLive);
   }

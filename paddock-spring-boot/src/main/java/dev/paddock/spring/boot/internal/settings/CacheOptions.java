@@ -400,7 +400,6 @@ public final class CacheOptions {
     return mapEntryPrefix("paddock.caches", cache) + "." + name;
   }
 
-  /** Returns the prefix of one entry of a map property. */
   static String mapEntryPrefix(String map, String key) {
     return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketedPrefix(map, key);
   }
