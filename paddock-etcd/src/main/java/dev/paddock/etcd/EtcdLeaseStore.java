@@ -414,7 +414,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                 removeAndRevoke(owner, own, own.etcdLeaseId());
                 return CompletableFuture.completedFuture(deleted);
               }
-              // The put may still be in transit. Revoking its etcd lease makes it fail.
+              // Wait for the etcd lease to be revoked, so that a put still in transit fails.
               return revokeEtcdLease(name, own.etcdLeaseId())
                   .thenApply(
                       revoked -> {
@@ -590,7 +590,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                               LeaseInspection.Verdict.HELD,
                               owner,
                               found.getCreateRevision(),
-                              // The TTL is negative between expiry and deletion.
+                              // Clamp the TTL, which is negative once expired.
                               Duration.ofSeconds(Math.max(0, left.getTTL())),
                               LeaseRecord.parseHolder(found.getValue())));
             });

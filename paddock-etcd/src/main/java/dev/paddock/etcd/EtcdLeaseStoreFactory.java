@@ -111,7 +111,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
             .retryMaxDelay(50)
             .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(options.commandTimeout())
-            // etcd closes connections that ping it while no call is in progress.
+            // Do not ping while idle, because etcd closes connections that do.
             .keepaliveWithoutCalls(false);
     String user = target.user();
     String password = target.password();

@@ -95,7 +95,7 @@ final class EtcdUris {
 
   private static String percentDecode(String text) {
     try {
-      // URLDecoder would turn a plus sign into a space.
+      // Escape plus signs, which URLDecoder would turn into spaces.
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       // The cause is dropped, because its message contains part of the password.

@@ -30,7 +30,7 @@ final class Failures {
   private Failures() {}
 
   private static String statusCodeName(Throwable error) {
-    // jetcd does not wrap every gRPC error.
+    // Also handle plain gRPC errors, because jetcd does not wrap all of them.
     return error instanceof EtcdException known
         ? known.getErrorCode().name()
         : Status.fromThrowable(error).getCode().name();
@@ -61,7 +61,7 @@ final class Failures {
 
   /** Returns whether the member was unavailable or timed out, so that a retry may succeed. */
   static boolean isUnavailable(Throwable error) {
-    // jetcd reports any failed login as UNAUTHENTICATED, with the real reason as its cause.
+    // Check the causes too, because jetcd wraps any login failure in UNAUTHENTICATED.
     for (Throwable each = error; each != null; each = each.getCause()) {
       if (statusCodeName(each).equals("UNAVAILABLE")
           || statusCodeName(each).equals("DEADLINE_EXCEEDED")) {

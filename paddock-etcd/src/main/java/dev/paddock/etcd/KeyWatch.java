@@ -129,7 +129,7 @@ final class KeyWatch {
                 }
               });
     } catch (RejectedExecutionException e) {
-      // The LeaseLock has been closed, so nobody needs the notification.
+      // Drop the event, because the LeaseLock has been closed.
       return;
     }
   }

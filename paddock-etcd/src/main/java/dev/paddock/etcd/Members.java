@@ -85,7 +85,7 @@ final class Members {
   /** Returns the gRPC channel of a client, which jetcd does not expose. */
   ManagedChannel channel(int index) throws ReflectiveOperationException {
     Client client = client(index);
-    // jetcd creates the channel on first use.
+    // Request the KV client first, which makes jetcd create the channel.
     client.getKVClient();
     Object connections = requireNonNull(readPrivateField(client, "connectionManager"));
     return (ManagedChannel) requireNonNull(readPrivateField(connections, "managedChannel"));

@@ -60,7 +60,8 @@ final class ServerVersions {
   private CompletableFuture<Boolean> check(int member) {
     StatusObserver observer = new StatusObserver();
     try {
-      // jetcd's own status call needs an address, which an application's client does not reveal.
+      // Call gRPC directly. jetcd's status call needs the member's address, which an application's
+      // client does not reveal.
       ClientCalls.asyncUnaryCall(
           members
               .channel(member)

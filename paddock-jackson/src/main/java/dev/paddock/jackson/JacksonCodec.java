@@ -186,7 +186,7 @@ public final class JacksonCodec<V> implements Codec<V> {
           "Jackson can't read values of type " + type.toCanonical() + ": " + e.getOriginalMessage(),
           e);
     } catch (RuntimeException e) {
-      // Any other error only means that the sample JSON does not fit the type.
+      // Ignore other errors, which only mean that the sample JSON does not fit the type.
       return;
     }
   }

@@ -46,10 +46,10 @@ final class StrictMapper {
 
   private static JsonMapper create() {
     return JsonMapper.builder()
-        // Without this, a final collection with a getter is written but comes back empty.
+        // Set final fields too, or a final collection with a getter would be read back empty.
         .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
         .annotationIntrospector(new RequiredParameters())
-        // In a rolling deployment, the old version must ignore the new version's properties.
+        // Ignore unknown properties, which a newer version may write in a rolling deployment.
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .addModule(new SimpleModule("paddock").setDeserializerModifier(new MissingPrimitives()))
@@ -63,7 +63,7 @@ final class StrictMapper {
                 text.setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
                     .setCoercion(CoercionInputShape.Float, CoercionAction.Fail)
                     .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
-        // An object without properties would be stored as {} and come back empty.
+        // Reject an object without properties, which would be stored as {} and lose its data.
         .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
         // Keep offsets and zones, such as Europe/Paris, instead of converting them to UTC.
         .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)

@@ -195,7 +195,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
           "Jackson can't read values of type " + type.toCanonical() + ": " + e.getOriginalMessage(),
           e);
     } catch (JsonProcessingException | RuntimeException e) {
-      // Any other error only means that the sample JSON does not fit the type.
+      // Ignore other errors, which only mean that the sample JSON does not fit the type.
       return;
     }
   }

@@ -243,7 +243,8 @@ final class CacheMeters {
       countFill(fill);
     } else if (event instanceof CacheEvent.NotStored skipped) {
       valuesNotStored.increment();
-      // A Redis that is out of memory refuses the lease too, so no FillEnded event follows.
+      // Count the refused write here. When Redis is out of memory, it refuses the lease too, so no
+      // FillEnded event follows.
       if (Coordinator.STORE_FULL.equals(skipped.reason())) {
         Meters.meterFor(fills, FillOutcome.REFUSED).increment();
       }

@@ -134,7 +134,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   @Override
   public void onEvent(CacheEvent event) {
     if (event instanceof CacheEvent.BreakerChanged changed) {
-      // A circuit breaker belongs to a shard, so the event's cache is irrelevant.
+      // Ignore the event's cache name, because a circuit breaker covers a whole shard.
       if (changed.open()) {
         openBreakerCount.incrementAndGet();
         breakerOpenings.increment();

@@ -220,7 +220,7 @@ public final class PaddockObservations {
     try (Observation.Scope scope = observation.openScope()) {
       CompletionStage<? extends @Nullable V> stage = loader.loadAsync(key, context);
       if (stage == null) {
-        // The cache reports a null stage as an error.
+        // Pass the null stage on to the cache, which reports it as an error.
         end(observation, null, null);
         observation.stop();
         return stage;
@@ -265,7 +265,7 @@ public final class PaddockObservations {
       CompletionStage<? extends Map<? extends K, ? extends @Nullable V>> stage =
           loader.loadAsync(keys, context);
       if (stage == null) {
-        // The cache reports a null stage as an error.
+        // Pass the null stage on to the cache, which reports it as an error.
         end(observation, null, null);
         observation.stop();
         return stage;

@@ -85,8 +85,7 @@ final class LeaseQueue implements HintSubscription {
         return;
       }
       if (at == 0) {
-        // This process is next. Waiters from an earlier notification keep their place ahead of new
-        // ones.
+        // This process is first in the queue, so wake it now. Keep known waiters ahead of new ones.
         queueToSend = merge(queueToSend, queue);
         queueAfterDelay = "";
         wakeUpPending = false;
@@ -126,7 +125,7 @@ final class LeaseQueue implements HintSubscription {
       try {
         timer = environment.schedule(this::onTimer, wakeUpNanos - environment.nanoTime());
       } catch (RejectedExecutionException e) {
-        // The timer is shut down, so no waiters are left.
+        // Drop the wake-up. The scheduler has been shut down, so no waiters are left.
         wakeUpPending = false;
       }
     }

@@ -203,7 +203,7 @@ public final class RedisFillStore implements FillStore {
           .whenComplete(
               (bytes, error) -> {
                 if (error != null && Failures.isNoPermission(Completions.unwrapAll(error))) {
-                  // The ACL may allow GET but not MGET.
+                  // Retry the key with GET, which the ACL may allow even if it denies MGET.
                   readInto(reading, false);
                 } else {
                   reading.accept(bytes, error);
@@ -303,7 +303,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<FillOutcome> fill(FillRequest request) {
     StoredEntry entry = request.entry();
-    // An expired negative entry is the engine's request to delete the adopted value.
+    // In an adopted cache, treat a negative entry with expiry 0 as a request to delete the key.
     boolean delete = form == ValueForm.ADOPTED && entry.negative() && entry.softExpiryMillis() == 0;
     byte[][] args = {
       ScriptArguments.leaseIdentity(request.owner(), entry.epoch(), entry.seq()),

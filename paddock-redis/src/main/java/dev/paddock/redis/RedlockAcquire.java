@@ -326,7 +326,7 @@ final class RedlockAcquire {
     for (int i = 0; i < group.size(); i++) {
       Commit commit = commits[i];
       if (commit == null) {
-        // Do not wait for servers that have not voted yet.
+        // Wait for a commit reply only from servers that have granted the lease.
         awaited += isGranted(i) && !commitAnswered[i] ? 1 : 0;
         continue;
       }
@@ -348,7 +348,8 @@ final class RedlockAcquire {
           && commitDeadlineNanos - group.environment().nanoTime() > 0) {
         commit(greatest);
       } else if (ok + behind + lost >= group.majority()) {
-        // Servers have lost this attempt's lease. The lock may be free, so have the engine retry.
+        // Too few servers still hold this lease. Release it and let the caller retry, because the
+        // lock may be free.
         releaseVotes();
         result.complete(CONTESTED);
       } else {

@@ -74,7 +74,7 @@ final class RedlockBootstrapper {
   private <T> CompletionStage<Map<RedlockServer, T>> sendToAll(
       List<RedlockServer> servers, Function<RedlockServer, CompletionStage<T>> question) {
     CompletableFuture<Map<RedlockServer, T>> all = new CompletableFuture<>();
-    // Sorted by server, so that the commands that follow are deterministic.
+    // Sort the replies by server, so that later commands are sent in a deterministic order.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
     int[] answers = new int[1];
     Serial serial = new Serial(RedlockGroup::logTaskFailure);

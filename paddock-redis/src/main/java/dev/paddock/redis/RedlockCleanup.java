@@ -41,7 +41,7 @@ final class RedlockCleanup {
               leftover, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
       if (before == null) {
         if (pending.size() >= PENDING_MAX) {
-          // A server is down or the store is overloaded. Try once, since the lease expires anyway.
+          // Too many releases are pending, so send this one only once. The lease expires anyway.
           RedlockRelease.send(server, name, owner);
         } else {
           pending.put(leftover, untilNanos);

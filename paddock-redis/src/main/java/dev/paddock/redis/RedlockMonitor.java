@@ -132,8 +132,8 @@ final class RedlockMonitor {
       checking = true;
       awaitsLeaseExpiry = false;
       lastCheckNanos = group.environment().nanoTime();
-      // Allow one timeout each to read the status, ask for the wait, collect counters and write
-      // them.
+      // Allow a timeout for each of four requests: read the server's status, ask how long it must
+      // wait to vote, read the other servers' token counters, and write them to it.
       group
           .withTimeout(
               4 * group.timeoutNanos(),

@@ -88,7 +88,7 @@ final class RedlockNotifications implements HintSubscription {
     }
     countsByServer[server]++;
     if (countsByServer[server] <= forwardedReleases) {
-      // A late notification of a release that was already forwarded.
+      // Ignore this notification, because the waiter has already been told of this release.
       return;
     }
     long[] sorted = countsByServer.clone();

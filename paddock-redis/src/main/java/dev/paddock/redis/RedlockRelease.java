@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Releases a lease on all servers. */
 final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   /*
    * The result is true once a majority has released the lease, and false once a majority reports

@@ -10,7 +10,6 @@ import dev.paddock.redis.Replies.MalformedReply;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decodes the replies of the Redlock scripts. */
 final class RedlockReplies {
   private RedlockReplies() {}
 

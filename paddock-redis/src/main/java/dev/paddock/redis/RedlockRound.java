@@ -67,7 +67,7 @@ final class RedlockRound<T> {
       timer =
           environment.schedule(() -> serial.execute(this::onTimeout), Math.max(0, timeoutNanos));
     } catch (RejectedExecutionException e) {
-      // The environment and the store are closing, which fails the requests anyway.
+      // Continue without a timeout. The store is closing, which fails the requests anyway.
       timer = null;
     }
     for (RedlockServer server : servers) {

@@ -213,8 +213,8 @@ final class Replies {
         throw new MalformedReply(otherwise);
       }
     }
-    // After the last field, the position is beyond the array's length. That distinguishes a missing
-    // next field from an empty one.
+    // Skip the separator even after the last field, so that the next call can tell a missing field
+    // from an empty one.
     position = end + 1;
     if (from > bytes.length) {
       throw new MalformedReply(otherwise);

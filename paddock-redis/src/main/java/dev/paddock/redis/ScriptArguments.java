@@ -9,7 +9,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import dev.paddock.spi.FillRequest;
 import java.util.Arrays;
 
-/** Encodes the arguments of Lua scripts. */
 final class ScriptArguments {
   /**
    * The longest supported duration, over 30,000 years. It keeps timestamps below 2<sup>53</sup>,

@@ -88,7 +88,7 @@ final class ServerClocks {
   }
 
   private void addSample(Object server, byte[] key, Sample sample) {
-    // After a redirect or a topology change, it is unknown which server sent this time.
+    // Drop the sample if the key has moved to another server, since either may have sent it.
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
     }
@@ -145,7 +145,7 @@ final class ServerClocks {
     try {
       next = environment.schedule(this::syncClocksInUse, SYNC_PERIOD_NANOS);
     } catch (RejectedExecutionException e) {
-      // The environment is closing. That is no reason to fail the caller's operation.
+      // Skip the periodic clock sync during shutdown, instead of failing the caller's operation.
       armed.set(false);
       return;
     }
@@ -194,7 +194,7 @@ final class ServerClocks {
     try {
       reply = transport.timeMicros(key);
     } catch (RuntimeException e) {
-      // Keep the current estimate. A later use tries again.
+      // Keep the current estimate of the server's clock. A later command triggers another sync.
       return;
     }
     reply.whenComplete(

@@ -218,7 +218,7 @@ final class CNumbers {
     String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : positiveSign(flags);
     String body;
     if (Double.isNaN(number)) {
-      // glibc prints the sign of a NaN, and 0/0 has its sign bit set on x86.
+      // Print NaN with its sign, as glibc does. On x86, 0/0 gives "-nan".
       body = "nan";
     } else if (Double.isInfinite(number)) {
       body = "inf";

@@ -293,7 +293,7 @@ public final class FaultProxy implements AutoCloseable {
           to.getOutputStream().write(chunk.bytes);
         }
       } catch (IOException e) {
-        // The peer or this proxy closed the socket.
+        // Close both sockets, because the peer or this proxy has closed one of them.
         closeSockets(false);
         return;
       } catch (InterruptedException e) {
@@ -331,7 +331,7 @@ public final class FaultProxy implements AutoCloseable {
     try {
       closing.run();
     } catch (IOException e) {
-      // The socket is unusable either way.
+      // Ignore a failed close, because the socket is unusable either way.
       return;
     }
   }

@@ -129,8 +129,6 @@ public abstract class FillStoreTck {
     }
   }
 
-  // READ
-
   @Test
   public final void read_nothingStored_isMissing() {
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -195,7 +193,7 @@ public abstract class FillStoreTck {
   public final void readAll_eachKeyHasItsOwnAnswer_inTheOrderAsked() {
     List<StoreKey> keys = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
-      // On a cluster, half of these keys share a slot.
+      // Give half of the keys the same hash tag, so that they share a slot on a cluster.
       keys.add(StoreKey.of(i % 2 == 0 ? "tck:{all}:" + i : "tck:all:" + i));
     }
     List<StoredEntry> entries = new ArrayList<>();
@@ -237,8 +235,6 @@ public abstract class FillStoreTck {
     assertThat(store.readAll(List.of())).isEmpty();
     assertThat(await(store.readAll(List.of(key)).get(0))).isInstanceOf(ReadReply.Found.class);
   }
-
-  // ACQUIRE: each status
 
   private void assertNewEpoch(AcquireReply reply) {
     assertThat(reply.epoch()).isNotEqualTo(StoredEntry.NO_EPOCH);
@@ -533,8 +529,6 @@ public abstract class FillStoreTck {
     assertThat(leaseKey()).isNull();
   }
 
-  // Degraded loads, which run beside the lease holder's load
-
   @Test
   public final void degraded_oncePerLease_othersGoOnWaiting() {
     AcquireReply holder = acquireGranted("a");
@@ -584,8 +578,6 @@ public abstract class FillStoreTck {
     assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseKey()).isNull();
   }
-
-  // FILL
 
   @Test
   public final void fill_underItsLease_storesAndFreesIt() {
@@ -729,8 +721,6 @@ public abstract class FillStoreTck {
     assertThat(leaseOwner()).isEqualTo(owner("a"));
   }
 
-  // PUT
-
   @Test
   public final void put_value_isStoredWithItsTtl() {
     StoredEntry entry = freshEntry();
@@ -770,8 +760,6 @@ public abstract class FillStoreTck {
         .isEqualTo(PutOutcome.TOO_LATE);
     assertEqualEntries(readEntry(), entry);
   }
-
-  // INVALIDATE and EXPIRE
 
   @Test
   public final void invalidate_value_isGoneAndNothingIsLeft() {
@@ -882,8 +870,6 @@ public abstract class FillStoreTck {
     assertThat(requireNonNull(reply.entry()).payload()).hasSize(3);
   }
 
-  // EXTEND
-
   @Test
   public final void extend_ownLease_lastsItsFullLengthFromNow() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, 2 * LONG_MILLIS));
@@ -959,8 +945,6 @@ public abstract class FillStoreTck {
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
   }
-
-  // RELEASE
 
   @Test
   public final void release_ownLease_isFreeAtOnceWithEpochAndSeqKept() {
@@ -1071,8 +1055,6 @@ public abstract class FillStoreTck {
     assertThat(leaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
   }
 
-  // Out of memory
-
   @Test
   public final void outOfMemory_fill_isRefusedAndTheLeaseCanBeReleased() {
     AcquireReply lease = acquireGranted("a");
@@ -1143,8 +1125,6 @@ public abstract class FillStoreTck {
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
   }
 
-  // Read-only replicas
-
   @Test
   public final void readOnlyReplica_writes_failAsNotHappenedAndReadsGoOn() {
     assumeTrue(harness.hasReplicaOf(), "no server here can be made a replica");
@@ -1180,8 +1160,6 @@ public abstract class FillStoreTck {
             StoreException.class, e -> assertThat(e.mayHaveHappened()).isFalse())
         .hasMessageContaining("READONLY");
   }
-
-  // Foreign or corrupt data
 
   @Test
   public final void garbage_inPlaceOfTheValue_isUnreadableAndReplacedByTheNextFill() {
@@ -1360,8 +1338,6 @@ public abstract class FillStoreTck {
     return mutated;
   }
 
-  // Keys
-
   @Test
   public final void keys_ofAnyBytes_workAndShareASlotWithTheirLease() {
     List<byte[]> names = new ArrayList<>();
@@ -1427,8 +1403,6 @@ public abstract class FillStoreTck {
     assertThat(await(store.acquire(requestBy("c").forKey(StoreKey.of("c:")).build())).granted())
         .isTrue();
   }
-
-  // Pub/sub notifications
 
   @Test
   public final void hints_whenSomebodyWaits_comeForWhateverEndsTheWait() {
@@ -1507,7 +1481,7 @@ public abstract class FillStoreTck {
     put(freshEntry());
     await(store.expire(key, 0));
     await(store.invalidate(key, 0));
-    // Notifications arrive in order, so any earlier one would arrive before this one.
+    // Await a notification for another key. Any unwanted notification would arrive before it.
     triggerNotification(sentinel);
     harness.awaitUntil("the sentinel", () -> sentinels.get() > 0);
     assertThat(hints).hasValue(0);
@@ -1550,8 +1524,6 @@ public abstract class FillStoreTck {
       harness.console().command("ACL", "SETUSER", "default", "allchannels");
     }
   }
-
-  // Invalidation timestamps (barriers) and change notifications
 
   private static final byte[] CACHE_PREFIX = "tck:cache:".getBytes(UTF_8);
   private static final StoreKey KEY_WITH_CACHE_PREFIX =
@@ -1725,8 +1697,6 @@ public abstract class FillStoreTck {
     await(store.invalidate(of, 0));
   }
 
-  // Scripts, clocks, clients
-
   @Test
   public final void scriptFlush_beforeEachOperation_goesUnnoticed() {
     Runnable flush = () -> harness.console().command("SCRIPT", "FLUSH");
@@ -1793,8 +1763,6 @@ public abstract class FillStoreTck {
     assertThat(other.nowMillis(key)).isBetween(serverMillis() - 60_000, serverMillis() + 60_000);
     assertThat(await(other.acquire(requestBy("a").build())).status()).isEqualTo(Status.GRANTED);
   }
-
-  // Helpers
 
   private AcquireBuilder requestBy(String ownerName) {
     return new AcquireBuilder(ownerName);

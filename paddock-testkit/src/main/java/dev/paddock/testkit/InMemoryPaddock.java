@@ -102,7 +102,7 @@ public final class InMemoryPaddock implements AutoCloseable {
     Environment clock =
         environment instanceof SkewedEnvironment skewed ? skewed.base() : environment;
     if (clock instanceof VirtualEnvironment virtual) {
-      // Opening waits for tasks that run only while this thread drives the environment.
+      // Drive the virtual environment while the store opens, or its tasks would never run.
       return virtual.await(
           RedisFillStore.openAsync(redis.connect(client, environment), environment, options),
           options.connectTimeout());

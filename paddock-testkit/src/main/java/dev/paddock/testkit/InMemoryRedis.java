@@ -171,7 +171,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     lock.lock();
     try {
       clockOffsetMillis.set(Math.floorDiv(micros, 1000L) - environment.wallMillis());
-      // The next command adds one microsecond.
+      // Subtract the microsecond that the next command will add.
       lastCommandMicros = micros - 1;
     } finally {
       lock.unlock();
@@ -402,8 +402,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return channels.subscriberCount();
   }
 
-  // The admin console
-
   @Override
   public @Nullable Object command(Object... words) {
     byte[][] bytes = new byte[words.length][];
@@ -417,8 +415,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
     return executed.reply;
   }
-
-  // Command execution
 
   /** A command's reply or error, and the pub/sub messages that the command published. */
   record ExecutionResult(
@@ -538,8 +534,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  // Methods for InMemoryConnection
-
   /**
    * A client's command, without its keys and arguments.
    *
@@ -627,7 +621,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     if (watching == null) {
       return execute(work);
     }
-    // The script may have been flushed or loaded since the request was sent.
+    // Look up the script again, as it may have been flushed or loaded since the request was sent.
     String text = script.get();
     RedisRequest arrived =
         Objects.equals(text, request.script()) ? request : request.withScript(text);
@@ -654,8 +648,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       lock.unlock();
     }
   }
-
-  // RedisTransport, delegated to the first connection
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {

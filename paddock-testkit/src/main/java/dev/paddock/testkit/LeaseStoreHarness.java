@@ -31,7 +31,6 @@ public interface LeaseStoreHarness extends AutoCloseable {
    */
   Duration shortLease();
 
-  /** Returns true in real time, and false in virtual time. */
   boolean isRealTime();
 
   /** Lets at least the given time pass, including on the servers' clocks. */

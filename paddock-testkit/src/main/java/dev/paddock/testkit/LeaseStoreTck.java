@@ -67,7 +67,7 @@ public abstract class LeaseStoreTck {
   final void setUp() throws Exception {
     harness = newHarness();
     store = open();
-    // Names and owners are not seeded, because a store may outlive the test.
+    // Use an unseeded random name, because the store may still hold locks from an earlier test.
     name = "tck-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
     longLeaseMillis = Math.min(Duration.ofMinutes(10).toMillis(), store.leaseTimeMax().toMillis());
   }
@@ -104,8 +104,6 @@ public abstract class LeaseStoreTck {
   private boolean release(LeaseStore by, String owner) {
     return harness.await(by.release(name, owner));
   }
-
-  // ---- acquire
 
   @Test
   final void acquire_freeLease_isGrantedWithTokenAndValidity() {
@@ -195,8 +193,6 @@ public abstract class LeaseStoreTck {
     assertThat(harness.await(store.release(longest, owner))).isTrue();
   }
 
-  // ---- tokens
-
   @Test
   final void token_fromHolderToHolder_grows() {
     LeaseStore another = open();
@@ -237,8 +233,6 @@ public abstract class LeaseStoreTck {
         });
     return last[0];
   }
-
-  // ---- expiry
 
   @Test
   final void expiry_notExtended_isGrantedAgainOnlyAfterItsValidity() {
@@ -284,8 +278,6 @@ public abstract class LeaseStoreTck {
     assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status())
         .isEqualTo(Status.GRANTED);
   }
-
-  // ---- extend
 
   @Test
   final void extend_heldLease_lastsLongerAndKeepsItsToken() {
@@ -370,8 +362,6 @@ public abstract class LeaseStoreTck {
     assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
   }
 
-  // ---- release
-
   @Test
   final void release_byItsOwner_freesItOnce() {
     String owner = newOwner();
@@ -394,8 +384,6 @@ public abstract class LeaseStoreTck {
   final void release_neverAcquired_isFalse() {
     assertThat(release(store, newOwner())).isFalse();
   }
-
-  // ---- minimum hold
 
   /** A {@link LeaseLock} whose timers run in virtual time, independently of the store's clock. */
   private final class Client {
@@ -455,8 +443,7 @@ public abstract class LeaseStoreTck {
   final void minimumHold_holderExited_expiresButNotEarly() {
     Duration hold = harness.shortLease().multipliedBy(3);
     if (!(store instanceof LeaseExpiry)) {
-      // Without LeaseExpiry, the store cannot shorten a lease, so request one that ends with the
-      // hold.
+      // This store cannot shorten a lease, so request one that lasts only the minimum hold time.
       longLeaseMillis = hold.toMillis();
     }
     Client holder = new Client();
@@ -483,8 +470,6 @@ public abstract class LeaseStoreTck {
     assertThat(release(store, owner)).isTrue();
   }
 
-  // ---- notifications
-
   @Test
   final void release_withWaiter_notifiesTheWaiter() {
     String owner = newOwner();
@@ -510,8 +495,6 @@ public abstract class LeaseStoreTck {
     subscription.close();
   }
 
-  // ---- inspect
-
   @Test
   final void inspect_freeThenHeldThenFree_reportsEachState() {
     assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
@@ -528,8 +511,6 @@ public abstract class LeaseStoreTck {
     release(store, owner);
     assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
   }
-
-  // ---- close
 
   @Test
   final void close_thenAnyOperation_failsAsNotExecuted() {

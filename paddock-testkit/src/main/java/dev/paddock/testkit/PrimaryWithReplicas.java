@@ -44,7 +44,7 @@ public final class PrimaryWithReplicas implements AutoCloseable {
     PrimaryWithReplicas all = new PrimaryWithReplicas();
     try {
       List<String> own = new ArrayList<>(Arrays.asList(settings));
-      // By default, a primary waits five seconds for more replicas before it starts a sync.
+      // Start syncing immediately. By default, a primary waits five seconds for more replicas.
       own.addAll(List.of("--repl-diskless-sync-delay", "0"));
       all.servers.add(RedisServerProcess.start(command, own.toArray(new String[0])));
       own.addAll(List.of("--replicaof", "127.0.0.1 " + all.primary().port()));
@@ -76,8 +76,8 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
-    // After a full sync, the primary may delay replication for a second, although all replicas are
-    // online. PUBLISH advances the replication offset without creating a key.
+    // Advance the replication offset with PUBLISH, which creates no key, and wait for the replicas
+    // to reach it. After a full sync, even online replicas may get no writes for a second.
     try (RedisCommands commands = primary().connect()) {
       commands.command("PUBLISH", "paddock-testkit", "sync");
     }

@@ -26,7 +26,7 @@ final class RealTimeWaits {
     try {
       return future.get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      // Rethrow as the CompletionException that the harness documents.
+      // Call join() to rethrow the failure as a CompletionException.
       return future.join();
     } catch (TimeoutException e) {
       throw new AssertionError(

@@ -433,7 +433,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   /** Stops all nodes and deletes their directories. Calling it again has no effect. */
   @Override
   public void close() {
-    // Kill the replicas first, because a graceful shutdown would trigger failovers.
+    // Kill the nodes, replicas first, because a graceful shutdown would trigger failovers.
     for (int i = nodes.size() - 1; i >= 0; i--) {
       nodes.get(i).kill();
       nodes.get(i).close();

@@ -207,7 +207,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      // The socket is unusable either way.
+      // Ignore a failed close, because the socket is unusable either way.
       return;
     }
   }

@@ -280,7 +280,6 @@ final class RedisKeyspace {
         new byte[] {'0'}, keysMatching(match ? words[3] : new byte[] {'*'}, call.nowMillis()));
   }
 
-  /** Returns the keys that match a glob pattern. */
   List<Object> keysMatching(byte[] glob, long nowMillis) {
     Predicate<KeyRange> wanted = KeyRange.pattern(glob).matcher();
     return snapshot(nowMillis).keySet().stream()
@@ -296,12 +295,11 @@ final class RedisKeyspace {
     return copy;
   }
 
-  /** Replaces all keys with a copy of another keyspace's keys. */
   void copyFrom(RedisKeyspace other) {
     entries.clear();
     other.entries.forEach(
         (key, entry) -> {
-          // Only hashes are modified in place, so strings and lists can be shared.
+          // Copy hashes, but share strings and lists, which are never modified in place.
           Entry own =
               new Entry(
                   entry.value instanceof Map<?, ?>

@@ -284,7 +284,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private static boolean isStopped(Path state) {
     try {
-      // The format is "pid (program) T ...", and the program's name may contain parentheses.
+      // Read the state after the last ")" of "pid (name) T ...", since the name may contain one.
       String text = Files.readString(state, UTF_8);
       return text.startsWith(") T ", text.lastIndexOf(')'));
     } catch (IOException e) {
@@ -325,7 +325,7 @@ public final class RedisServerProcess implements AutoCloseable {
       if (closed) {
         throw new IllegalStateException("the server was closed");
       }
-      // Lingering connections may keep the port in use for a moment.
+      // Retry the launch, because lingering connections may keep the port in use for a moment.
       for (int attempt = 1; !launch(port); attempt++) {
         if (attempt == MAX_START_ATTEMPTS) {
           throw failure("failed to restart on port " + port);
@@ -353,7 +353,7 @@ public final class RedisServerProcess implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
-      // The JVM is already shutting down, and the hook will find nothing to do.
+      // Leave the hook registered. The JVM is shutting down, and the hook has nothing left to do.
       return;
     }
   }

@@ -403,7 +403,7 @@ public final class VirtualEnvironment implements Environment {
       if (timers.isEmpty() || timers.first().dueNanos > end) {
         return false;
       }
-      // A timer that another thread scheduled meanwhile may be due already.
+      // Never move the clock back, even if another thread has added a timer that is already due.
       elapsedNanos = Math.max(elapsedNanos, timers.first().dueNanos);
       return true;
     } finally {

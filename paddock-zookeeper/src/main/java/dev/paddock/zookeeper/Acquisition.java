@@ -116,7 +116,7 @@ final class Acquisition {
     try {
       expiryTimer = environment.schedule(this::onTimer, expiryNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
-      // The LeaseLock is shutting down, and closing the store cleans up held leases.
+      // Skip the expiry timer during shutdown. Closing the store cleans up held leases.
       expiryTimer = null;
     }
   }

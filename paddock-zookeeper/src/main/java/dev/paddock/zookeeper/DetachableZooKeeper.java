@@ -41,8 +41,8 @@ final class DetachableZooKeeper extends ZooKeeper {
     boolean interrupted = false;
     boolean gone = false;
     for (int i = 0; i < MAX_TRIES && !gone; i++) {
-      // Repeated, because a send thread that has just connected can overwrite the closed state and
-      // keep running. disconnect() would wait for that thread forever.
+      // Expire the session locally until the threads stop. A send thread that has just connected
+      // can overwrite the closed state, and disconnect() would wait for it forever.
       getTestable().injectSessionExpiration();
       try {
         gone = awaitThreadsStopped(PAUSE_MILLIS);

@@ -31,7 +31,7 @@ final class OrphanedNode {
     CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(this::tryDelete);
   }
 
-  @SuppressWarnings("ReferenceEquality") // only one release may be in progress
+  @SuppressWarnings("ReferenceEquality") // Futures are compared by identity.
   private void tryDelete() {
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
     CompletionStage<Boolean> current = lease.registerRelease(mine);
@@ -45,7 +45,7 @@ final class OrphanedNode {
       try {
         delete(nodes.path(lease.name()), mine);
       } catch (Exception e) {
-        // The client was closed, which ended its session and removed the node.
+        // Stop retrying. The client was closed, which ended its session and removed the node.
         mine.complete(false);
       }
     }

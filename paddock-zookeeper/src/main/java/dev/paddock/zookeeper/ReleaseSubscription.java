@@ -63,7 +63,7 @@ final class ReleaseSubscription implements HintSubscription {
           } else {
             lock.lock();
             try {
-              // Lets start() set the watch again after a reconnect.
+              // Forget the session, so that start() sets the watch again after a reconnect.
               watchedSession = null;
             } finally {
               lock.unlock();

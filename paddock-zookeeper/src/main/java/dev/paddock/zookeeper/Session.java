@@ -183,7 +183,6 @@ final class Session {
             path,
             answer ->
                 handle.multi(
-                    // This changes nothing, but a majority must still confirm it.
                     List.of(Op.check(path, -1)),
                     (code, asked, context, results) -> answer.accept(code, path, results),
                     null));

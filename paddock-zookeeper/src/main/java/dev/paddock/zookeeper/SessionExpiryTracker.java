@@ -38,7 +38,7 @@ final class SessionExpiryTracker {
   /** Records a reply to a request that was sent at the given time. */
   void recordReply(long sentNanos) {
     Long last = requestTimes.peekLast();
-    // Spaces the samples out, so that a few of them cover the whole timeout.
+    // Skip a sample that is close to the last one, so that a few samples cover the whole timeout.
     if (last == null || sentNanos - last >= timeoutNanos / (MAX_SAMPLES / 2)) {
       requestTimes.addLast(sentNanos);
       if (requestTimes.size() > MAX_SAMPLES) {

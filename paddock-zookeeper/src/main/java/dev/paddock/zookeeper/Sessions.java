@@ -78,14 +78,14 @@ final class Sessions {
   }
 
   private @Nullable ZooKeeper connectedHandle() {
-    // Without a connection, getZooKeeper() might close a handle, which blocks.
+    // Return early if disconnected, because getZooKeeper() might then block to close a handle.
     if (client.getState() != CuratorFrameworkState.STARTED
         || !client.getZookeeperClient().isConnected()) {
       return null;
     }
     try {
       ZooKeeper handle = client.getZookeeperClient().getZooKeeper();
-      // A read-only connection has a provisional session id, which changes with the next quorum.
+      // Treat a read-only connection as disconnected, because its session ID is only provisional.
       return handle.getState() == ZooKeeper.States.CONNECTED && handle.getSessionId() != 0
           ? handle
           : null;

@@ -253,7 +253,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (!known.mayHaveHappened()) {
               acquisitions.remove(request.owner(), own);
             }
-            // If the node may have been created, LeaseLock sends a release.
+            // Do not delete the node here. If it may have been created, LeaseLock sends a release.
             result.completeExceptionally(known);
           }
         });
@@ -374,7 +374,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private void endLostLease(Acquisition own) {
     own.markEnded();
     own.notifyWatchers(Signal.LOST);
-    // Still delete the node, because it remains if its session has survived.
+    // Delete the lost lease's node, which still exists if the session has survived.
     scheduleRelease(own);
   }
 
@@ -488,7 +488,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           },
           RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
-      // The environment is shutting down, and close() cleans up the remaining leases.
+      // Skip the retry during shutdown, because close() cleans up the remaining leases.
       own.retryScheduled().set(false);
     }
   }

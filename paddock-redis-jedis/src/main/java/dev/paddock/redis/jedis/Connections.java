@@ -51,7 +51,7 @@ abstract class Connections {
         pool().returnResource(connection);
       }
     } catch (JedisException e) {
-      // The pool failed to open a replacement. The next borrower retries and reports the error.
+      // Only log a failure to replace the connection. The next borrower retries and reports it.
       System.getLogger(Connections.class.getPackageName())
           .log(System.Logger.Level.DEBUG, "a connection was not replaced");
     }

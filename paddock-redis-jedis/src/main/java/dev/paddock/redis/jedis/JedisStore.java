@@ -235,7 +235,8 @@ public final class JedisStore implements StoreFactory {
           try {
             return Replies.flatten(connection.getOne());
           } catch (JedisDataException e) {
-            // Without a password, Jedis's handshake does not notice that one is required.
+            // Rethrow authentication errors as connection failures, because Jedis's handshake does
+            // not detect a missing password.
             String text = String.valueOf(e.getMessage());
             throw ConnectionPolicy.isUnauthenticated(text) ? e : new RedisReplyException(text);
           }

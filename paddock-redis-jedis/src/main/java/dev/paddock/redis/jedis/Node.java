@@ -120,7 +120,7 @@ final class Node {
     try {
       return connections.borrow(Duration.ZERO);
     } catch (Exception e) {
-      // Usually, another thread took the idle connection. The caller falls back to a pipeline.
+      // Let the caller use a pipeline instead. Usually, another thread took the idle connection.
       return null;
     }
   }
@@ -130,7 +130,7 @@ final class Node {
       connections.pool().addObject();
       growingPool.set(false);
     } catch (Exception e) {
-      // The server may be at its client limit. The existing connections carry the load meanwhile.
+      // Stop growing the pool for one command timeout, as the server may be at its client limit.
       workers.runLater(environment, () -> growingPool.set(false), timeout.toNanos());
     }
   }
@@ -170,7 +170,8 @@ final class Node {
           now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
       String why = OpenFailures.connectFailure(e, secrets);
       lastFailure = why;
-      // Retrying cannot fix a bad certificate, and would hide the cause behind a timeout.
+      // On a certificate error, mark the node as down immediately. Retrying cannot fix it, and
+      // would hide the cause behind a timeout.
       boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
       failingSince.compareAndSet(NOT_FAILING, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
@@ -204,7 +205,8 @@ final class Node {
   StoreException onConnectionLost(Connection connection, Throwable cause) {
     connection.setBroken();
     if (!NonReconnectingConnection.isRetired(connection)) {
-      // Keep the identity after a timeout, since the circuit breaker counts timeouts per identity.
+      // Do not replace `identity` after a timeout. The circuit breaker would see a new server and
+      // restart its count of timeouts.
       if (isTimeout(cause)) {
         mustResubscribe = true;
       } else {

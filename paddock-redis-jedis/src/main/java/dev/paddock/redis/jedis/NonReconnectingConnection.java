@@ -57,7 +57,8 @@ final class NonReconnectingConnection extends Connection {
         own.setBroken();
         requireNonNull(own.singleSocketFactory.openedSocket).close();
       } else {
-        // Jedis 6.0 lacks forceDisconnect, but only a later version's RedisClient gets here.
+        // This call is safe although Jedis 6.0 lacks it: the connection comes from a RedisClient,
+        // which only later versions have.
         connection.forceDisconnect();
       }
     } catch (IOException e) {

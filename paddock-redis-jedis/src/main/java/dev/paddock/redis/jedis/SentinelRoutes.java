@@ -133,7 +133,6 @@ final class SentinelRoutes implements Routes {
     }
   }
 
-  /** Throws if the server says that it is a replica. */
   private static void requirePrimary(Connection connection) {
     Object reply;
     try {

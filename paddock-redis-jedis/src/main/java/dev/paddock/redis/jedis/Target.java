@@ -97,7 +97,7 @@ record Target(
         passwords.add(new String(credentials.getPassword()));
       }
     } catch (RuntimeException e) {
-      // Connecting will report this failure. There is no password to hide.
+      // Skip a failing credentials provider. Connecting will report its error.
       return;
     }
   }

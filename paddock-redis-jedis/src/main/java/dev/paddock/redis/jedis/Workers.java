@@ -93,7 +93,6 @@ final class Workers {
     thread.start();
   }
 
-  /** Returns whether tasks are waiting for a thread. */
   boolean hasBacklog() {
     return !threads.getQueue().isEmpty();
   }

@@ -52,8 +52,7 @@ final class BackgroundConnectTransport implements RedisTransport {
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
-    // Read hasFirstAttemptEnded() before opened(), or a connect that succeeds in between would look
-    // failed.
+    // Keep these two reads in order, or a connect that succeeds between them would look failed.
     boolean tried = opener.hasFirstAttemptEnded();
     RedisTransport connected = opener.openedStore();
     if (connected != null) {

@@ -47,7 +47,7 @@ final class ChannelTracker {
   void registerAttempt(Bootstrap bootstrap) {
     CompletableFuture<Void> started = new CompletableFuture<>();
     attemptsWithoutChannel.put(bootstrap, started);
-    // The timeout removes an attempt that fails before it gets a channel.
+    // Use a timeout, so that an attempt that never gets a channel is removed too.
     withTimeout(started).thenRun(() -> attemptsWithoutChannel.remove(bootstrap));
     if (closing) {
       started.complete(null);
@@ -98,7 +98,7 @@ final class ChannelTracker {
       Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_TIMEOUT_NANOS);
       return step.whenComplete((nothing, failure) -> timer.cancel());
     } catch (RejectedExecutionException e) {
-      // The timer is closed, so this step has no timeout.
+      // Continue without a timeout, because the scheduler has been shut down.
       return step;
     }
   }
@@ -111,7 +111,7 @@ final class ChannelTracker {
         try {
           all.add(CompletableFuture.runAsync(() -> {}, thread));
         } catch (RejectedExecutionException e) {
-          // The application has ended its threads already.
+          // Skip a thread that the application has already shut down.
         }
       }
     }

@@ -31,7 +31,7 @@ record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions o
           .computationThreadPoolSize(THREADS)
           .commandLatencyRecorder(CommandLatencyRecorder.disabled());
     }
-    // At shutdown, Lettuce spares only the resources that were set explicitly on the builder.
+    // Set each shared resource explicitly, or Lettuce would shut it down with Paddock's own.
     return sharedResources
         .mutate()
         .eventLoopGroupProvider(sharedResources.eventLoopGroupProvider())

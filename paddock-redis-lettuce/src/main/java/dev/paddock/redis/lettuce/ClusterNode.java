@@ -173,7 +173,7 @@ final class ClusterNode {
       made.addListener(listener);
     }
     connecting.set(false);
-    // If the connection is down right now, the listener reports when it is back.
+    // Report a new connection only if it is open. Otherwise, StateListener reports it later.
     if (another && made.isOpen()) {
       link.onConnected();
     }

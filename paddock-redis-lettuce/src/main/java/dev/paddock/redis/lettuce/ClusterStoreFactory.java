@@ -96,7 +96,7 @@ final class ClusterStoreFactory implements StoreFactory {
 
   /** Connects, and checks that the cluster is suitable for Paddock. Blocks. */
   ClusterTransport openTransport(Environment environment, StoreOptions options) {
-    // Check first, because starting a client clears the interrupt flag.
+    // Check for an interrupt first, because starting a Lettuce client clears the flag.
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
@@ -161,7 +161,7 @@ final class ClusterStoreFactory implements StoreFactory {
 
   private static StatefulRedisClusterConnection<byte[], byte[]> connect(
       RedisClusterClient client, Environment environment, long deadline) throws Exception {
-    // Reads the topology first: connecting without one is an error.
+    // Load the cluster topology first, because connectAsync fails without it.
     CompletionStage<StatefulRedisClusterConnection<byte[], byte[]>> connecting =
         client
             .refreshPartitionsAsync()

@@ -166,7 +166,7 @@ final class ClusterSubscriptions {
         () -> single.connectPubSubAsync(ByteArrayCodec.INSTANCE, node.getUri()),
         () -> {
           CompletableFuture<?> unused = single.shutdownAsync(0, 2, TimeUnit.SECONDS);
-          // A lost connection may be the only sign of a failover.
+          // Refresh the topology, because a lost connection may be the only sign of a failover.
           topology.refresh();
         });
   }

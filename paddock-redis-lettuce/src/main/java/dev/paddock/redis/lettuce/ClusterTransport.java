@@ -368,7 +368,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closed.complete(null));
     }
-    // A Netty thread must not wait here, because the shutdown needs it.
+    // Do not wait on a Netty thread, because the shutdown needs that thread to finish.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
       LettuceTransport.awaitShutdown(closed);
     }

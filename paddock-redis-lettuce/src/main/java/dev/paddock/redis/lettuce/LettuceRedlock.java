@@ -78,7 +78,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
               connectNodes(environment, options), longestLease, occasion, environment, options);
           return open(environment, options);
         };
-    // Building a lock supplies an Environment, and verifies that the servers are usable.
+    // Bootstrap through a temporary LeaseLock, which supplies an Environment and tests the servers.
     LeaseLock.newBuilder().store(bootstrapping).build().close();
   }
 

@@ -74,7 +74,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
         new RedisConnectionStateListener() {
           @Override
           public void onRedisDisconnected(RedisChannelHandler<?, ?> lost) {
-            // Close it to stop Lettuce's auto-reconnect. The next poll opens a new connection.
+            // Close the connection to stop Lettuce's auto-reconnect. The next poll opens another.
             if (connection.compareAndSet(opened, null)) {
               var unused = Connections.close(opened);
             }

@@ -154,7 +154,7 @@ public final class LettuceServers implements AutoCloseable {
   @Override
   public void close() {
     client.shutdown(0, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS);
-    // A client does not shut down resources that were passed to it.
+    // Shut the resources down separately, because the client does not own them.
     boolean unused =
         resources
             .shutdown(0, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS)

@@ -99,7 +99,7 @@ final class LettuceStoreFactory implements StoreFactory {
 
   /** Connects, and checks that the server is suitable for Paddock. Blocks. */
   LettuceTransport openTransport(Environment environment, StoreOptions options) {
-    // Check first, because starting a client clears the interrupt flag.
+    // Check for an interrupt first, because starting a Lettuce client clears the flag.
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
@@ -207,7 +207,7 @@ final class LettuceStoreFactory implements StoreFactory {
     if (readFrom == ReadFrom.UPSTREAM) {
       return;
     }
-    // Lettuce waits this long for an unresponsive replica, and then continues without it.
+    // Use only part of the connect timeout, since Lettuce waits that long to skip a hung replica.
     Duration share = options.connectTimeout().dividedBy(REPLICA_TIMEOUT_DIVISOR);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0 ? RedisUris.copy(target, share) : target;

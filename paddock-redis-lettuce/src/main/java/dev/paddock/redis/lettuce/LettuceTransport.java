@@ -224,7 +224,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                   new StatusOutput<>(ByteArrayCodec.INSTANCE),
                   Call.args()));
     } catch (RuntimeException e) {
-      // The application has shut its client down.
+      // Give up on reconnecting, because the application has shut its client down.
       System.getLogger(LettuceTransport.class.getPackageName())
           .log(System.Logger.Level.DEBUG, () -> "can't reconnect: " + e.getClass().getName());
     }
@@ -234,7 +234,6 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return link;
   }
 
-  /** Returns the number of replica reads that await a reply. */
   int pendingReplicaReads() {
     ReplicaReads reads = replicas;
     return reads == null ? 0 : reads.pendingCount();
@@ -257,7 +256,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closed.complete(null));
     }
-    // A Netty thread must not wait here, because the shutdown needs it.
+    // Do not wait on a Netty thread, because the shutdown needs that thread to finish.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
       awaitShutdown(closed);
     }
@@ -268,12 +267,11 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return reads == null ? CompletableFuture.completedFuture(null) : reads.close();
   }
 
-  /** Waits a limited time for the shutdown to finish. */
   static void awaitShutdown(CompletableFuture<?> closed) {
     try {
       closed.get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      // The shutdown continues in the background.
+      // Stop waiting, and let the shutdown finish in the background.
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
       // Closing is best effort. Only daemon threads remain, and they end with the process.

@@ -299,7 +299,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     try {
       return environment.schedule(task, delayNanos);
     } catch (RejectedExecutionException e) {
-      // The environment is closed, so this link is closing too, or was never used.
+      // Drop the task. The scheduler has been shut down, so this link is closing or unused.
       return null;
     }
   }
@@ -308,7 +308,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     Deque<Call<?>> late;
     lock.lock();
     try {
-      // A timer that could not be cancelled in time must not end a later grace period.
+      // Ignore a timer from an earlier disconnect that was not cancelled in time.
       if (state != State.RECONNECTING || disconnect != disconnects) {
         return;
       }

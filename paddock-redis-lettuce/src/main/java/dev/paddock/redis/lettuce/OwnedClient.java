@@ -129,7 +129,8 @@ final class OwnedClient implements NettyCustomizer {
 
   private static ClientOptions.Builder configure(
       ClientOptions.Builder builder, Duration connectTimeout) {
-    // Lettuce refuses this setting for RESP2 subscriptions, which cannot send AUTH.
+    // Enable reauthentication except on RESP2, where Lettuce rejects it because a subscribed
+    // connection cannot send AUTH.
     if (builder.build().getConfiguredProtocolVersion() != ProtocolVersion.RESP2) {
       LettuceVersion.requireSupported();
       builder.reauthenticateBehavior(ClientOptions.ReauthenticateBehavior.ON_NEW_CREDENTIALS);
@@ -154,7 +155,7 @@ final class OwnedClient implements NettyCustomizer {
                     .interval(KEEP_ALIVE_INTERVAL)
                     .count(KEEP_ALIVE_PROBES)
                     .build());
-    // Without a native transport, this option only makes Lettuce log a warning.
+    // Set TCP_USER_TIMEOUT only with a native transport, or Lettuce would just log a warning.
     if (EpollProvider.isAvailable() || IOUringProvider.isAvailable()) {
       Duration dead = KEEP_ALIVE_IDLE.plus(KEEP_ALIVE_INTERVAL.multipliedBy(KEEP_ALIVE_PROBES));
       socket.tcpUserTimeout(
@@ -174,7 +175,8 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterChannelInitialized(Channel channel) {
     channels.add(channel);
-    // Close all connections to a dead server, since an idle pub/sub connection would not notice.
+    // If this connection gets no replies, close all connections to its server, because an idle
+    // pub/sub connection cannot detect a dead server by itself.
     channel
         .pipeline()
         .addFirst(new ConnectionGuard(environment, silenceLimitNanos, this::disconnectFrom));

@@ -19,7 +19,6 @@ interface Primary {
 
   CompletableFuture<?> close();
 
-  /** A primary at a fixed address. */
   record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override

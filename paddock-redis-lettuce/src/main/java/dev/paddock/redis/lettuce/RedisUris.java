@@ -134,7 +134,7 @@ final class RedisUris {
     try {
       credentials = uri.getCredentialsProvider().resolveCredentials().toFuture().getNow(null);
     } catch (RuntimeException e) {
-      // Connecting will report this failure. There is no password to hide.
+      // Skip a failing credentials provider. Connecting will report its error.
       return;
     }
     if (credentials != null && credentials.hasPassword() && credentials.getPassword().length > 0) {
@@ -183,7 +183,8 @@ final class RedisUris {
     if (!hasSentinels(uri)) {
       return builder.build();
     }
-    // The builder does not copy Sentinels, and overwrites the TLS settings of any that it is given.
+    // Build with a placeholder Sentinel, then swap in copies of the real ones. The builder does not
+    // copy Sentinels, and overwrites the TLS settings of any that it is given.
     List<RedisURI> sentinels =
         uri.getSentinels().stream().map(sentinel -> copy(sentinel, timeout)).toList();
     RedisURI copy =

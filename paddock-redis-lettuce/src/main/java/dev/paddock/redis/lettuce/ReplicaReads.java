@@ -99,12 +99,12 @@ final class ReplicaReads implements Call.Owner {
     try {
       connection.<T>dispatch(call);
     } catch (RuntimeException e) {
-      // No server matches the ReadFrom setting, or the server list is being replaced.
+      // Fail the call, so that the read falls back to the primary. Lettuce throws if no server
+      // matches ReadFrom, or while it replaces its server list.
       call.completeExceptionally(e);
     }
   }
 
-  /** Returns the number of reads that await a reply. */
   int pendingCount() {
     return pending.get();
   }

@@ -170,7 +170,7 @@ final class SentinelPrimary implements Primary {
     current = next;
     check.markVerified();
     if (former.isOpen()) {
-      // Give the commands in flight time to get their replies.
+      // Close the old connection later, so that commands in flight can get their replies.
       afterCommandTimeout(() -> closeConnection(former));
     } else {
       closeConnection(former);

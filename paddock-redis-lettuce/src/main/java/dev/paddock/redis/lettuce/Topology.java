@@ -42,12 +42,13 @@ final class Topology {
   @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   Topology(
       Environment environment, RedisClusterClient client, Secrets secrets, Runnable onRefreshed) {
-    // Use the executor, because an application's client may resolve names on the calling thread.
+    // Refresh on the executor, because an application's client may block on DNS lookups.
     this.refresh = new TopologyRefresh(environment, environment.executor(), this::read);
     this.client = client;
     this.secrets = secrets;
     this.onRefreshed = onRefreshed;
-    // Lettuce also refreshes by itself, but fires this event before it applies the new topology.
+    // When Lettuce detects a topology change, refresh again instead of calling onRefreshed, because
+    // the event fires before Lettuce applies the change.
     this.eventSubscription =
         client
             .getResources()
@@ -131,7 +132,7 @@ final class Topology {
     } catch (UnknownHostException e) {
       log.log(System.Logger.Level.DEBUG, "cannot resolve the target of a redirect", e);
     }
-    // A wrong guess is harmless: that node answers with another redirect.
+    // If only one node has this port, use it. If that guess is wrong, the node redirects again.
     return candidates.size() == 1 ? candidates.get(0) : host;
   }
 

@@ -79,7 +79,7 @@ public final class OpenFailures {
             .filter(each -> errorReply(Causes.of(each)) != null)
             .findFirst()
             .orElse(failures.get(failures.size() - 1));
-    // reason() looks for "Redis Sentinel", which Lettuce's own messages contain too.
+    // Keep "Redis Sentinel" in the message: reason() matches it, as in Lettuce's own errors.
     return new IllegalStateException("no Redis Sentinel answered", cause);
   }
 

@@ -271,7 +271,8 @@ public final class Router<N> {
         }
         case ASK -> follow(server, reply, Mode.ASKING, error);
         case TRY_AGAIN -> {
-          // Before version 7, one of the keys may still be on the old primary.
+          // After an ASK redirect on Redis 7 or later, resend with only the first key declared.
+          // Otherwise back off, because one of the keys may still be on the old primary.
           if (mode == Mode.ASKING && servers.isAtLeastVersion7()) {
             send(server, Mode.ASKING_ONE_KEY);
           } else {

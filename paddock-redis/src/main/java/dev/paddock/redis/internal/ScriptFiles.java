@@ -43,7 +43,7 @@ public final class ScriptFiles {
   static String withPositions(String source) {
     StringBuilder text = new StringBuilder(source.length());
     int copied = 0;
-    // This runs at startup, where a regular expression over all scripts would be slow.
+    // Scan by hand, because a regular expression over all scripts would slow down startup.
     for (int dot = source.indexOf('.'); dot >= 0; dot = source.indexOf('.', dot + 1)) {
       int start = dot;
       while (isInName(source, start - 1)) {

@@ -212,7 +212,7 @@ public final class SlotSubscriptions<N> {
             },
             pause);
       } catch (RejectedExecutionException e) {
-        // The environment is closing, and so is the store.
+        // Stop retrying, because the store is shutting down.
         ready.complete(false);
       }
     }

@@ -78,7 +78,7 @@ public final class SubscriptionLog {
   private boolean isOutage(Throwable cause) {
     return clientErrors.isTimeout(cause)
         || cause instanceof UnknownHostException
-        // Subclasses of SocketException are failed connects. The class itself means a reset.
+        // Count a failed connect (a subclass) as an outage, but not a reset (SocketException).
         || (cause instanceof SocketException && cause.getClass() != SocketException.class);
   }
 

@@ -344,7 +344,7 @@ public final class Subscriptions {
         } else if (topic.state == State.UNSUBSCRIBING) {
           topic.state = State.UNSUBSCRIBED;
         } else if (topic.state == State.SUBSCRIBED) {
-          // A server ends a sharded subscription by itself when the slot moves to another node.
+          // Drop the channel. An UNSUBSCRIBE that we did not request means that its slot has moved.
           moved = drop(topic);
         }
       }

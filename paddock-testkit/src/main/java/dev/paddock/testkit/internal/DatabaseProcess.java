@@ -106,7 +106,7 @@ public final class DatabaseProcess {
             """
                 .formatted(postgresPort, server.port));
     server.startAndAwaitReady(
-        // PgBouncer refuses to run as root.
+        // Switch from root to the user "nobody", because PgBouncer refuses to run as root.
         USER.equals("root")
             ? List.of(program, "-u", "nobody", settings.toString())
             : List.of(program, settings.toString()),

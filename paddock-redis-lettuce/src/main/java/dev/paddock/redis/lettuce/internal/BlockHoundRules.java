@@ -19,9 +19,9 @@ public final class BlockHoundRules implements BlockHoundIntegration {
   public void applyTo(BlockHound.Builder builder) {
     builder
         .allowBlockingCallsInside(ShortLock.class.getName(), "lock")
-        // randomLong may read /dev/urandom, which never blocks.
+        // Allow randomLong to read /dev/urandom, which never blocks.
         .allowBlockingCallsInside(ENVIRONMENT, "randomLong")
-        // The JDK's executors guard their queues and worker sets with short locks.
+        // Allow the brief locks that JDK executors take on their queues and worker sets.
         .allowBlockingCallsInside(ENVIRONMENT, "schedule")
         .allowBlockingCallsInside(ENVIRONMENT, "cancel")
         .allowBlockingCallsInside("dev.paddock.internal.WorkerPool", "start");
