@@ -131,7 +131,7 @@ final class CustomHandlerExecutor {
   }
 
   private void run(Call call) {
-    // A hung handler stops counting against the limit when its call times out.
+    // Free the slot on a timeout too, so that a hung handler does not count against MAX_RUNNING.
     var unused =
         call.done.whenComplete(
             (result, error) -> {

@@ -177,7 +177,7 @@ public final class FenceTable {
    * @throws IllegalStateException if auto-commit is on
    */
   public void raiseFloor(Connection connection, String resource, long floor) throws SQLException {
-    // No lease has this id, so a token equal to the floor is rejected too.
+    // Use an id that no lease has, so that a token equal to the floor is rejected too.
     pass(connection, resource, floor, "-".repeat(32));
   }
 }

@@ -285,7 +285,7 @@ public final class FencedRow {
           return new FenceOutcome.Rejected(token, fence.token());
         }
         if (mysql && wasOurs) {
-          // The update matched but changed nothing, which useAffectedRows=true reports as 0 rows.
+          // Accept: with useAffectedRows=true, an update that changes nothing reports 0 rows.
           return new FenceOutcome.Accepted(token);
         }
         wasOurs = fence.token() == token;
@@ -400,7 +400,7 @@ public final class FencedRow {
       List<?> key,
       List<? extends @Nullable Object> columns)
       throws SQLException {
-    // Some databases end a transaction in which a statement has failed.
+    // Set a savepoint, because some databases abort a transaction in which a statement fails.
     Savepoint before = connection.getAutoCommit() ? null : connection.setSavepoint();
     try (PreparedStatement insert =
         connection.prepareStatement(mysql ? sql.mysqlInsert() : sql.insert())) {

@@ -93,7 +93,7 @@ final class NextDueRowFinder {
   private List<OutboxRow> search(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
     for (Map.Entry<Long, Long> start : searchStarts.entrySet()) {
-      // The database's clock may have stepped back.
+      // Start no later than `recent`, in case the database's clock was set back.
       OutboxRow head = store.head(start.getKey(), Math.min(start.getValue(), recent));
       if (head != null) {
         heads.add(head);

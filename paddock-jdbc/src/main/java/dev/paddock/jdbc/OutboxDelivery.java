@@ -190,8 +190,8 @@ final class OutboxDelivery {
       return ready.thenCompose(
           read -> callHandler(via, invalidation.cache(), argument).thenApply(done -> read));
     }
-    // Without a generation the row stays undelivered. The send is still awaited: if it fails too,
-    // it queues a replay, which protects the caller's next read.
+    // Send the invalidation even if the steps above failed, though the row then stays undelivered.
+    // If the send fails too, it queues a retry, which protects the caller's next read.
     return ready
         .handle((read, error) -> error == null)
         .thenCompose(announced -> sendVia(via, invalidation, announced))
@@ -235,8 +235,8 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
-    // Finish the scheduled repeats even if the generation is known now. Otherwise a relay that
-    // cannot read generations would restart the schedule forever.
+    // Finish the scheduled repeats even if this relay can detect Redis restarts. Otherwise a relay
+    // that cannot detect them would restart the schedule forever.
     if (row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED) {
       return row.state() + 1;
     }

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 /** The SQL that differs between the supported databases. */
 enum OutboxDialect {
   POSTGRESQL("CAST(EXTRACT(EPOCH FROM clock_timestamp()) * 1000 AS BIGINT)"),
-  // UNIX_TIMESTAMP(NOW(3)) would be ambiguous when daylight saving time ends.
+  // Count in UTC, because UNIX_TIMESTAMP(NOW(3)) is ambiguous when daylight saving time ends.
   MYSQL("TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000"),
   H2("CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000 AS BIGINT)");
 

@@ -36,7 +36,7 @@ final class OutboxLog {
 
   static String describe(Throwable error) {
     Throwable cause = Completions.unwrap(error);
-    // A driver's message can contain the JDBC URL, and with it a password.
+    // Remove JDBC URLs from the message, because they may contain a password.
     return String.valueOf(cause).replaceAll("jdbc:\\S+", "<url>");
   }
 }

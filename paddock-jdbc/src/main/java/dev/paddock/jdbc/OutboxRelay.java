@@ -198,7 +198,7 @@ final class OutboxRelay {
 
   private CompletableFuture<Boolean> deliver(OutboxRow head, long dueBy) throws SQLException {
     long state = head.state();
-    // The latest deliveries are the ones that a failover is most likely to have lost.
+    // After a failover, repeat the newest rows first, because they are the likeliest to be lost.
     List<OutboxRow> rows = store.due(head, dueBy, state > OutboxRow.FINISHED);
     boolean full = rows.size() == OutboxStore.BATCH_SIZE;
     // Marking the rows as claimed keeps other relays from sending them too. That only saves work,

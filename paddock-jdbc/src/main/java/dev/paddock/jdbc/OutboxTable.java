@@ -55,7 +55,7 @@ final class OutboxTable implements OutboxStore {
   }
 
   void create() throws SQLException {
-    // A user who may not run DDL can still call this once the table exists.
+    // Check for the table first, because the database user may not be allowed to run DDL.
     if (probeTable() == null) {
       return;
     }
@@ -64,7 +64,7 @@ final class OutboxTable implements OutboxStore {
         execute(statement.replace(";", ""), List.of(), Statement::getUpdateCount);
       }
     } catch (SQLException e) {
-      // Another process may have created it at the same time.
+      // Ignore the failure if another process has just created the table.
       if (probeTable() != null) {
         throw e;
       }
@@ -111,7 +111,7 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public Backlog backlog(long dueFrom) throws SQLException {
-    // With a list of states, PostgreSQL may read the index entries of all states.
+    // Query each state separately, or PostgreSQL may read the index entries of all states.
     String oneState =
         "SELECT created_at, due_at FROM "
             + table
@@ -168,7 +168,7 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public void mark(List<byte[]> ids, long state, long dueAt) throws SQLException {
-    // A rollback to a savepoint removes rows, and MySQL would lock the gaps that they leave.
+    // On MySQL, skip rows that a savepoint rollback removed. Updating them would take gap locks.
     List<byte[]> existing =
         dialect == OutboxDialect.MYSQL
             ? query(

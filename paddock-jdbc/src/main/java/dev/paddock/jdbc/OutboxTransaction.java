@@ -77,7 +77,7 @@ public final class OutboxTransaction {
    */
   public void flush() throws SQLException {
     if (!bufferedRows.isEmpty()) {
-      // Reset the due times, so that the relay does not take the rows before this writer can.
+      // Reset the due times, so that no relay takes the rows before this transaction sends them.
       write(relay.withNewDueTimes(bufferedRows));
       bufferedRows.clear();
     }
@@ -177,7 +177,7 @@ public final class OutboxTransaction {
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> committed = new ArrayList<>(rows);
-    // A caller that forgot to flush loses only the protection against crashes.
+    // Also send rows that the caller forgot to flush. They only lack protection against crashes.
     committed.addAll(bufferedRows);
     boolean complete = !overflowed;
     reset();

@@ -43,7 +43,7 @@ final class RelayStatement implements AutoCloseable {
 
   /** Returns the executed statement, positioned at its result. */
   Statement execute(String sql, List<Object> parameters) throws SQLException {
-    // Without a timeout, a database that vanished in a failover would stall the relay indefinitely.
+    // Set a timeout, or a database that vanishes in a failover would stall the relay forever.
     connection.setNetworkTimeout(Runnable::run, 2 * TIMEOUT_SECONDS * 1000);
     if (!autoCommit) {
       connection.setAutoCommit(true);
@@ -53,7 +53,7 @@ final class RelayStatement implements AutoCloseable {
     }
     return switch (dialect) {
       case POSTGRESQL -> {
-        // One round trip, so that a relay that freezes cannot leave the transaction open.
+        // Use one round trip, so that a relay that freezes cannot leave the transaction open.
         needsRollback = true;
         Statement results =
             send("BEGIN ISOLATION LEVEL READ COMMITTED; " + sql + "; COMMIT", parameters);
@@ -62,13 +62,13 @@ final class RelayStatement implements AutoCloseable {
         yield results;
       }
       case MYSQL -> {
-        // This covers only the next transaction. The rollback discards it if none has started.
+        // Set the level for the next transaction only. If none starts, the rollback discards it.
         needsRollback = true;
         command("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
         yield send(sql, parameters);
       }
       case H2 -> {
-        // H2 has no level per transaction, and its connections never share a session.
+        // Set the connection's level: H2 has none per transaction, and never shares a session.
         connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
         yield send(sql, parameters);
       }
@@ -78,7 +78,7 @@ final class RelayStatement implements AutoCloseable {
   private Statement send(String sql, List<Object> parameters) throws SQLException {
     PreparedStatement prepared = connection.prepareStatement(sql);
     statement = prepared;
-    // H2 would keep the timeout for the connection's next user.
+    // Set no timeout on H2, which would keep it for the connection's next user.
     if (dialect != OutboxDialect.H2) {
       prepared.setQueryTimeout(TIMEOUT_SECONDS);
     }

@@ -115,9 +115,6 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     return left.isNegative() ? Duration.ZERO : TimedLease.capAtMax(left);
   }
 
-  /**
-   * The times until which a lock is held at least ({@code earliestEnd}) and at most ({@code end}).
-   */
   private record LockPeriod(Instant earliestEnd, Instant latestEnd) {
     static LockPeriod of(LockConfiguration configuration) {
       Duration atLeast = TimedLease.capAtMax(configuration.getLockAtLeastFor());
@@ -126,7 +123,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
         LogFactory.getLog(PaddockLockProvider.class)
             .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
       }
-      // ShedLock's instants overflow for a duration such as ChronoUnit.FOREVER.
+      // Count from now if the end has passed or is too far off, as ChronoUnit.FOREVER overflows.
       if (atMost.equals(configuration.getLockAtMostFor())
           && !timeUntil(configuration.getLockAtMostUntil()).isZero()) {
         return new LockPeriod(

@@ -65,7 +65,6 @@ public final class Capabilities {
     return !String.valueOf(SpringBootVersion.getVersion()).matches("(2|3\\.[0-4])\\..*");
   }
 
-  /** Describes the first of these methods that a type lacks. */
   public static Optional<String> describeMissingMethod(Class<?> type, String... methods) {
     return Stream.of(methods)
         .filter(name -> !declaresMethod(type, name))

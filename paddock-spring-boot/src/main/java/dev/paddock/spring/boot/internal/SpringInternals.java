@@ -61,7 +61,7 @@ public final class SpringInternals {
                 fields::add,
                 field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible());
           } catch (IllegalStateException e) {
-            // The type of some field is not on the class path.
+            // Skip this class, because the type of one of its fields is not on the class path.
             return List.of();
           }
           return List.copyOf(fields);
@@ -105,7 +105,6 @@ public final class SpringInternals {
         .toList();
   }
 
-  /** Returns the accessible instance fields of a class and its superclasses. */
   public static List<? extends Member> fields(Class<?> type) {
     return ACCESSIBLE_FIELDS.get(type);
   }
@@ -202,7 +201,7 @@ public final class SpringInternals {
 
   /** Returns the configuration of the caches that a manager creates on demand. */
   public static @Nullable RedisCacheConfiguration defaultConfiguration(RedisCacheManager manager) {
-    // The field's name differs between versions, and no other has its type.
+    // Find the field by its type, because its name differs between Spring versions.
     return fieldReferences(manager).stream()
         .filter(field -> field.type() == RedisCacheConfiguration.class)
         .findAny()

@@ -41,7 +41,6 @@ public final class Workers {
     return pool;
   }
 
-  /** Returns whether this is a Netty thread, or a thread that Reactor marks as non-blocking. */
   static boolean isNonBlockingThread() {
     return (HAS_REACTOR && Schedulers.isInNonBlockingThread())
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");

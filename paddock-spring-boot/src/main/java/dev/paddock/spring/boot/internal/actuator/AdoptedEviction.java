@@ -43,7 +43,7 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         return badRequest("no CacheManager bean returns this cache");
       }
       boolean found = caches.stream().anyMatch(cache -> hasValue(cache, key));
-      // Unlike evict, this waits for Redis. Its result is always false in older Spring versions.
+      // Use evictIfPresent to wait for Redis. Ignore its result, always false in older Spring.
       caches.forEach(cache -> cache.evictIfPresent(key));
       return found
           ? new WebEndpointResponse<>(STATUS_NO_CONTENT)

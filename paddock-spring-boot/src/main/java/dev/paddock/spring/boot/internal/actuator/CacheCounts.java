@@ -94,7 +94,7 @@ final class CacheCounts implements PaddockListener {
     ReportStats stats() {
       long found = hits.sum();
       long waited = waits.sum();
-      // A failed read is not reported as a miss, but its caller loads or shares a load.
+      // Also infer misses from loads, because a failed read is not reported as a miss.
       long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoidedLoads.sum());
       return new ReportStats(
           found + missed,

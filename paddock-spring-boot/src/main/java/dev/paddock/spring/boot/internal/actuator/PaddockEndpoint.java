@@ -61,9 +61,7 @@ import org.springframework.lang.Nullable;
  * locks are user data, and are masked unless the endpoint is exposed by name.
  */
 @WebEndpoint(id = "paddock")
-@SuppressWarnings(
-    "deprecation") // Spring Boot 3.5 recognizes optional parameters only by Spring's deprecated
-// @Nullable.
+@SuppressWarnings("deprecation") // Spring Boot 3.5 needs Spring's @Nullable on optional parameters.
 public final class PaddockEndpoint {
   private static final int MAX_HOT_KEYS = 10;
   private static final int FORBIDDEN = 403;
@@ -81,7 +79,7 @@ public final class PaddockEndpoint {
     this.hotKeys = hotKeys;
     this.leases = leases;
     this.allowsSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
-    // Exposure through "*" does not count, or merely adding the dependency would publish keys.
+    // Show keys only if exposed by name. With "*", adding the dependency would publish them.
     this.showsKeys =
         Binder.get(beans.getBean("environment", Environment.class))
             .bind("management.endpoints.web.exposure.include", Bindable.listOf(String.class))

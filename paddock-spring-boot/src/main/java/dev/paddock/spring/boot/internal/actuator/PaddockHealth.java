@@ -79,7 +79,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
       return new PaddockHealth(UP, Map.of());
     }
     PaddockHealth health = of(combinedState(engines));
-    // A problem's message may name a server, so it is left to the log and the endpoint.
+    // Omit each problem's message, which may name a server. The log and the endpoint show it.
     List<Map<String, String>> problems =
         known.stream()
             .map(problem -> Map.of("cache", problem.cache(), "kind", problem.kind().name()))

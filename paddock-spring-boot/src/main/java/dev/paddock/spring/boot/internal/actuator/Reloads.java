@@ -32,7 +32,7 @@ final class Reloads {
       if (startNanos - lastLoadEndNanos > 0) {
         return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
-      // This event belongs to the load that is already recorded.
+      // This event overlaps the last recorded load, so only note whether a caller waited.
       return waited && !reloads.isEmpty() && !reloads.get(0).hadWaiters
           ? withNewest(lastLoadEndNanos, new Reload(reloads.get(0).intervalNanos, true), 1)
           : this;

@@ -77,7 +77,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
         log.info("Caches of this instance since its start:" + table(new TreeMap<>(all)));
       }
     } catch (RuntimeException e) {
-      // An exception would end the schedule.
+      // Only log the exception, because throwing it would cancel all later reports.
       log.warn("Cannot create the cache report", e);
     }
   }

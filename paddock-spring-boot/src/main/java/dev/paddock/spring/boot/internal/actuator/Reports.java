@@ -128,7 +128,7 @@ final class Reports {
       settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
     }
     ProtectionMode mode = protectionSwitch.get(name);
-    // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
+    // Suggest no TTL for a coordinated cache, because Paddock does not write its values.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;

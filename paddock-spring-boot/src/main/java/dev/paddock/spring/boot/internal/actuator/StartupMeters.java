@@ -32,7 +32,7 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
 
   @Override
   public void onApplicationEvent(ContextRefreshedEvent event) {
-    // A child context, such as a Feign client's, may start while this one is still creating beans.
+    // Ignore child contexts, such as Feign's, which may start before this one has all its beans.
     if (!context.equals(event.getApplicationContext())) {
       return;
     }

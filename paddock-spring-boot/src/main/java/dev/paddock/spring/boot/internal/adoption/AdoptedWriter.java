@@ -93,10 +93,6 @@ public final class AdoptedWriter implements MethodInterceptor {
     return known != null && known.hasOutbox();
   }
 
-  /**
-   * Returns whether a writer is adopted, and methods that return futures or publishers are
-   * protected.
-   */
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
     return isDirect(writer) && writer.supportsAsyncRetrieve();
   }

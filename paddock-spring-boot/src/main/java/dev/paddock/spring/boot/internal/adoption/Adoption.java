@@ -120,7 +120,7 @@ public final class Adoption implements AutoCloseable {
         attach(found, writer, store);
       }
     } catch (InvalidPropertyException | StoreException e) {
-      // A StoreException gets here only with paddock.require-redis.
+      // Let these fail startup. A StoreException gets here only with paddock.require-redis.
       throw e;
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
       String reason = writer.getClass().getName() + " cannot be adopted: " + explain(e);
@@ -197,7 +197,7 @@ public final class Adoption implements AutoCloseable {
           .map(configuration -> String.valueOf(configuration.getKeyPrefixFor(name)))
           .orElse(null);
     } catch (RuntimeException e) {
-      // A computed prefix may need the context of a request.
+      // Treat the prefix as unknown, because computing it may work only during a request.
       return null;
     }
   }

@@ -42,12 +42,11 @@ public final class CacheExpiry {
     try {
       return read.cache().timeToLive(read.key(), of(redis.getCacheConfiguration(), key, value));
     } catch (RuntimeException e) {
-      // A TTL function may expect the key or value in the form that a decorator gives them.
+      // Ignore a failing TTL function, which may expect a decorator's form of the key or value.
       return read.cache().timeToLive(read.key(), null);
     }
   }
 
-  /** Unwraps a cache's decorators to find the {@code RedisCache} of this name, or returns null. */
   static @Nullable RedisCache redisCacheBehind(@Nullable Cache cache, String name) {
     return cache instanceof RedisCache plain
         ? plain
@@ -73,7 +72,7 @@ public final class CacheExpiry {
 
   public static @Nullable String whyNoEarlyRefresh(
       List<?> managers, String name, AdoptedOptions options) {
-    // With several managers, it is not known here which one a method uses.
+    // Return a reason only if every Redis manager has one, because a method may use any of them.
     List<@Nullable String> obstacles = new ArrayList<>();
     for (Object manager : managers) {
       CacheGraph graph = new CacheGraph(manager);
@@ -109,7 +108,7 @@ public final class CacheExpiry {
         .map(RedisCache::getCacheConfiguration)
         .findAny()
         .orElseGet(
-            // A subclass may give the caches that it creates any configuration.
+            // Ignore the defaults of a manager subclass, which may configure its caches otherwise.
             () ->
                 managers.size() == 1 && managers.get(0).getClass() == RedisCacheManager.class
                     ? SpringInternals.defaultConfiguration(managers.get(0))

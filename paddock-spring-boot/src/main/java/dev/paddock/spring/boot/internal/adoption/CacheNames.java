@@ -43,7 +43,7 @@ public final class CacheNames {
       Cache cache = resolved.next();
       boolean needed =
           CacheOptions.isConfigured(name, properties) || protectionSwitch.isSwitched(name);
-      // Some managers create a decorator for each call, and looking behind one takes reflection.
+      // Unwrap a decorator only if needed: it takes reflection, and each call may get a new one.
       String actual = needed ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
         protectionSwitch.onRenamed(name, actual, needed);

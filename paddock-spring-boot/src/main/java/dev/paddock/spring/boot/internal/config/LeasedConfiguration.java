@@ -46,7 +46,7 @@ public final class LeasedConfiguration {
             properties::getObject,
             new EmbeddedValueResolver(beans)::resolveStringValue);
     DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(methods, methods);
-    // The lock must enclose the transaction, whose advice comes last by default.
+    // Run before the transaction advice, which is last by default, to hold the lock around it.
     advisor.setOrder(Ordered.LOWEST_PRECEDENCE - 1_000);
     return advisor;
   }

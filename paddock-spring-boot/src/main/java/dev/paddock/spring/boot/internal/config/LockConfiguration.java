@@ -41,8 +41,7 @@ public final class LockConfiguration {
       ObjectProvider<RedisConnectionFactory> factories) {
     RedisConnectionFactory found =
         properties.getLeases().getUri() == null ? factories.getIfUnique() : null;
-    // Unwrap now, because a lazy proxy looks up its target bean, which the lock's builder must not
-    // do.
+    // Unwrap a lazy proxy now, because building the lock later must not look up beans.
     RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
     return new DefaultLock(
         new ListenerBeans<>(beans, LeaseListener.class),

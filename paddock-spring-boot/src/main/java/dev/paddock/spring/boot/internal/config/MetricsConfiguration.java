@@ -31,7 +31,7 @@ public final class MetricsConfiguration {
   @ConditionalOnBean(MeterRegistry.class)
   @ConditionalOnMissingBean
   PaddockMetrics paddockMetrics(MeterRegistry registry, ConfigurableBeanFactory beans) {
-    // Spring Boot already reports cache.gets for the application's own caches.
+    // Omit cache.gets if Paddock only adopts caches, because Spring Boot already reports it.
     return PaddockMetrics.newBuilder(registry)
         .springNames(!OwnManagerConfiguration.adoptsOnly(beans.getBeanClassLoader()))
         .build();

@@ -110,7 +110,7 @@ final class AddressFollowingStore {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
       if (factoryStore.compareAndSet(
           last, chosen.thenCompose(go -> opener.get().thenApply(store -> store)))) {
-        // Either close() sees this attempt, or this thread sees the closed flag.
+        // Check `closed` after publishing the attempt, so that a concurrent close() cannot miss it.
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);
       }
     }

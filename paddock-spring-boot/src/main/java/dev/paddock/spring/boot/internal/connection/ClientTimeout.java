@@ -17,7 +17,6 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  * short enough.
  */
 public final class ClientTimeout {
-  /** The prefix of Spring Boot's Redis properties. */
   public static final String PROPERTY_PREFIX =
       String.valueOf(SpringBootVersion.getVersion()).startsWith("2.")
           ? "spring.redis"

@@ -56,7 +56,7 @@ final class FactorySubscriptions {
     paused = on;
     if (on && subscriptions.isConnected()) {
       subscriptions.reconnect();
-      // A command that is still in flight when the client shuts down would never end.
+      // Wait for the unsubscribe, which would never complete if the client shut down first.
       Workers.awaitQuietly(CompletableFuture.runAsync(() -> {}, controlExecutor), RELEASE_WAIT);
     }
   }
@@ -64,7 +64,7 @@ final class FactorySubscriptions {
   void close() {
     Workers.awaitQuietly(subscriptions.close().toCompletableFuture(), RELEASE_WAIT);
     controlExecutor.shutdown();
-    // A subscription that is still waiting for its confirmation will never get one.
+    // Interrupt the readers, or one that is still subscribing would wait forever for its reply.
     readers.shutdownNow();
   }
 }

@@ -79,7 +79,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 : AnyShardReader.ROUTING_KEYS.subList(0, 1),
             (task, nanos) ->
                 CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
-    // Only adopted caches use a shared route, and their scripts return a single value.
+    // Use VALUE on a shared route: it serves only adopted caches, whose scripts return one value.
     this.blockingReturnType =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
   }
@@ -146,7 +146,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public @Nullable CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
     RedisConnectionFactory factory = route.factory();
     if (FactoryStores.mayBeCluster(factory)) {
-      // Spring cannot resume a SCAN on a chosen primary.
+      // Do not scan a cluster, because Spring cannot resume a SCAN on a chosen primary.
       return null;
     }
     return send(

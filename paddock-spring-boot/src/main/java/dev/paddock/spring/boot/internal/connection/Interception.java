@@ -113,7 +113,7 @@ public final class Interception {
     try {
       return unwrap((T) requireNonNull(source.getTarget()), known);
     } catch (Exception e) {
-      // The application's own call will meet the same failure.
+      // Keep the proxy, so that the application's own call reports the failure.
       return object;
     }
   }
@@ -151,7 +151,7 @@ public final class Interception {
                 advice instanceof AbstractAspectJAdvice aspect
                     ? aspect.getAspectJAdviceMethod().getDeclaringClass()
                     : advice.getClass())
-        // A lambda goes by the name of the class that it is written in.
+        // Strip a lambda's suffix, so that it is named after the class that declares it.
         .map(type -> type.getName().replaceFirst("\\$\\$.*", ""))
         .filter(name -> !trustedClassNames.contains(name))
         .findFirst();

@@ -111,7 +111,6 @@ public final class AdoptedStore {
         connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
   }
 
-  /** Returns the object of this type that is attached to the store, and creates it on first use. */
   public <T> T getOrCreateAttachment(Class<T> type, Function<AdoptedStore, T> create) {
     return type.cast(attachments.computeIfAbsent(type, absent -> create.apply(this)));
   }

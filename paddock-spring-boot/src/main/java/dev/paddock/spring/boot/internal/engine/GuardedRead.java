@@ -106,7 +106,7 @@ public final class GuardedRead {
     if (ClientFailures.isTimeout(failure)) {
       coordinator.suspectOutage();
     }
-    // An interrupt is the caller's own doing, and says nothing about Redis.
+    // Do not count an interrupted read as a failure, because it says nothing about Redis.
     if (circuit == null || Thread.currentThread().isInterrupted()) {
       return;
     }

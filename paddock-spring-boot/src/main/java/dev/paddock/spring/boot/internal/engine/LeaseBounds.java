@@ -60,7 +60,7 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
           losers.add(setting);
         }
       }
-      // A value that is out of range is an error, which the builder reports.
+      // Drop nothing if a value is out of range, so that the builder reports the error.
       if (areConsistent(values) || !weakestFirst.stream().allMatch(LeaseBounds::isInRange)) {
         return new LeaseBounds(values, losers.stream().map(each -> explain(each, values)).toList());
       }

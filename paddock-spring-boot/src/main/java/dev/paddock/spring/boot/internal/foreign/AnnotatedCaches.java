@@ -50,7 +50,7 @@ final class AnnotatedCaches {
           onRead(name, declared);
         }
       } catch (RuntimeException e) {
-        // The manager may work only during a request, for example to find the tenant.
+        // Give up, because the manager may work only during a request, as with tenants.
         return false;
       }
     }

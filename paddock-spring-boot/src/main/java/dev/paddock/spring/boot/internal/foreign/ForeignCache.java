@@ -147,7 +147,6 @@ public final class ForeignCache implements CommitRevocations.Target {
     return engineKey == null ? loadLimitOnlyEntry() : new ForeignEntry(this, key, engineKey, sync);
   }
 
-  /** Returns an entry that only applies the cache's load limit, or null if it has no limit. */
   public @Nullable ProtectedEntry loadLimitOnlyEntry() {
     return adopted.engine().configuration().loadLimit() == null
         ? null
@@ -166,7 +165,7 @@ public final class ForeignCache implements CommitRevocations.Target {
             return true;
           });
     } catch (RuntimeException e) {
-      // The caller did not ask for this eviction, so it must not get the exception.
+      // Only log the failure, because the caller did not ask for this eviction.
       Logs.of(ForeignCaches.class)
           .warn(
               "Cache "
@@ -237,7 +236,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     try {
       return (prefix() + RawValues.digest(shared.keyText().format(key))).getBytes(US_ASCII);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
-      // The cache may never call the key's toString, which can be recursive in an entity.
+      // Do not fail the call: the cache may never use toString, which can recurse in an entity.
       behavior().onKeyWithoutText(key.getClass());
       return null;
     }

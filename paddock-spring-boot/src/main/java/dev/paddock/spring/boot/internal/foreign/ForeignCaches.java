@@ -197,7 +197,6 @@ public final class ForeignCaches {
         .allMatch(ForeignCaches::isLocalClass);
   }
 
-  /** Returns whether a Redis client is visible behind a cache. */
   public static boolean reachesRedis(Cache cache) {
     CacheGraph graph = new CacheGraph(cache);
     return !graph.writerFields().isEmpty()
@@ -210,7 +209,7 @@ public final class ForeignCaches {
   }
 
   private static boolean isLocalClass(Object node) {
-    // A ConcurrentMapCache may be given a distributed map.
+    // Check a ConcurrentMapCache's map too, because it may be a distributed one.
     return node.getClass() == ConcurrentMapCache.class
         ? ((Cache) node).getNativeCache() instanceof ConcurrentHashMap
         : AopUtils.isAopProxy(node) || LOCAL_CLASSES.contains(node.getClass().getName());

@@ -28,7 +28,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>Lease commands run on the route's thread pool, so the engine's timeout applies, not the
  * client's longer one.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+@SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   /**
    * The TTL of the Redis marker that says a load has ended. It must exceed the longest polling
@@ -99,7 +99,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   @Override
   public @Nullable Found<Object> decode(byte[] signal) {
     Found<Object> found = readAgain();
-    // Clocks that disagree cost at most one more wait or one more load.
+    // Check whether that load ended before our miss. Clock skew costs at most one wait or load.
     boolean outdated =
         sharingScope == SharingScope.FLEET
             && !sawLoadEnd

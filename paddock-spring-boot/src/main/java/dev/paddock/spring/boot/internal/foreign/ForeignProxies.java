@@ -118,7 +118,7 @@ public final class ForeignProxies {
         factory.setProxyTargetClass(true);
         factory.addAdvice(advice);
         T proxy = (T) factory.getProxy(type.getClassLoader());
-        // Spring's base classes have final getters, which run on the proxy itself.
+        // Copy the fields, because the final getters of Spring's base classes run on the proxy.
         SpringInternals.copyFields(SpringInternals.unproxied(target), proxy);
         return proxy;
       }

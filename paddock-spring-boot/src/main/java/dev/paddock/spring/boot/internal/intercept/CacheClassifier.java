@@ -56,7 +56,7 @@ record CacheClassifier(
     if (!reachesRedis(graph)) {
       return classify(source, graph, name);
     }
-    // Only some of the caches behind a manager may be on Redis.
+    // Classify the cache itself if it exists, because a manager may mix Redis and other caches.
     List<Cache> existing =
         graph.all(Cache.class).filter(each -> name.equals(each.getName())).toList();
     if (existing.isEmpty()) {
@@ -70,8 +70,8 @@ record CacheClassifier(
         return classify(cache, own, name);
       }
     }
-    // Other types of manager may use this local cache in front of a Redis cache that does not exist
-    // yet.
+    // Trust this local cache only under these two managers. Others may put it in front of a Redis
+    // cache that does not exist yet.
     return source instanceof CompositeCacheManager || source instanceof SimpleCacheManager
         ? classify(existing.get(0), new CacheGraph(existing.get(0)), name)
         : Verdict.UNKNOWN;
@@ -142,7 +142,7 @@ record CacheClassifier(
                       + "=true, and otherwise set it to false"),
           !declined);
     }
-    // These verdicts need no warning, because the failure was logged when it happened.
+    // Do not warn if adopting or opening the cache failed, because that was already logged.
     for (CacheGraph.WriterField field : graph.writerFields()) {
       if (AdoptedWriter.isAdopted(field.writer())) {
         return name.isEmpty() || AdoptedWriter.handlesCache(field.writer(), name)

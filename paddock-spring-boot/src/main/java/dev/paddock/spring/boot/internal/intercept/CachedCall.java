@@ -133,7 +133,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
             == SpringInternals.unproxied(invocation.getThis());
   }
 
-  /** Returns the state that the {@link CallObserver} has attached to this call. */
   public @Nullable Object observerState() {
     return observerState;
   }
@@ -326,7 +325,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       return ownGet.get();
     }
     if (hit != null) {
-      // A cache may refresh a value, or extend its life, only when it is given the loader.
+      // Call the cache's own get on a hit too, if that may refresh the value or extend its TTL.
       return foreign.hasSideEffectFreeHits() ? (T) hit.get() : ownGet.get();
     }
     ProtectedEntry entry = foreign.entry(key, true);
@@ -386,7 +385,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                             .<Cache.@Nullable ValueWrapper>observe(() -> read.cache.get(read.key)));
     boolean defersPut = read.cache instanceof TransactionAwareCacheDecorator;
     if (!miss.writerKey().writer().isDirect()) {
-      // Another thread would read a custom writer's values without the caller's context.
+      // Protect only blocking methods, because a custom writer may need the caller's thread.
       if (ResultKind.of(method) == ResultKind.BLOCKING) {
         addTarget(read, new CustomWriterEntry(miss, defersPut, decoder));
       }
@@ -436,7 +435,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       return run();
     }
     takenOver = true;
-    // Leases are taken in one order everywhere, so that two methods cannot deadlock.
+    // Sort the caches, so that all methods take leases in the same order and cannot deadlock.
     targets.sort(Comparator.comparing(target -> target.cache().getName()));
     Caller asking = caller();
     ResultKind kind = ResultKind.of(method);
@@ -499,7 +498,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   private @Nullable Object callUnprotected() {
     for (MethodLoad.Target target : targets) {
-      // Paddock's own caches have not been read yet, because their load normally does that.
+      // Read Paddock's own caches now, because the protected load that would read them is skipped.
       Cache.ValueWrapper hit =
           target.entry() instanceof NativeEntry
               ? interceptor.read(target.cache(), target.key())

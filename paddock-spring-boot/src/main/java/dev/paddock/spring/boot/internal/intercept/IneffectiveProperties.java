@@ -274,7 +274,7 @@ final class IneffectiveProperties {
         .ifBound(known::addAll);
     for (CacheManager manager : Beans.existing(beans, CacheManager.class)) {
       try {
-        // Paddock's own manager lists every cache that has properties.
+        // Skip Paddock's own manager, which lists every configured name, even a misspelled one.
         if (new CacheGraph(manager).all(NativeCaching.class).findAny().isEmpty()) {
           known.addAll(manager.getCacheNames());
         }

@@ -185,7 +185,7 @@ final class MethodLoad {
   }
 
   private CompletableFuture<@Nullable Object> fillLocalCachesAfterWait(@Nullable Object value) {
-    // Asynchronous methods read Paddock's own caches through the load, so this may be a plain hit.
+    // Skip this with one of Paddock's own caches, because its plain hits arrive here too.
     if (targets.stream().anyMatch(target -> target.entry instanceof NativeEntry)
         || !fillLocalCaches(value)) {
       return completedFuture(value);
@@ -284,7 +284,7 @@ final class MethodLoad {
 
   private List<Cache> unprotectedCaches(Operation operation) {
     if (targets.stream().anyMatch(target -> target.entry.isRefresh())) {
-      // A refresh starts from a hit, and Spring does not write to other caches after a hit.
+      // Leave other caches alone in a refresh, because Spring does not write to them after a hit.
       return List.of();
     }
     List<Cache> others = new ArrayList<>(operation.caches());

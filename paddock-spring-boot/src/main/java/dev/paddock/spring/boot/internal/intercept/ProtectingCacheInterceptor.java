@@ -268,7 +268,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     } catch (Cache.ValueRetrievalException e) {
       throw e.getCause() instanceof Exception cause ? cause : e;
     } catch (RuntimeException e) {
-      // The error handler has already been called once for this call.
+      // Ignore this second cache error, because the error handler has already seen the first.
       return own.isEmpty() ? loader.call() : own.get(0);
     }
   }

@@ -204,7 +204,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     try {
       return cache.getNativeCache();
     } catch (RuntimeException e) {
-      // Spring's interceptor never calls getNativeCache, so a custom cache may throw from it.
+      // Ignore the failure: Spring never calls getNativeCache here, so a custom cache may throw.
       return null;
     }
   }

@@ -88,7 +88,7 @@ public final class ProtectionSummary {
   }
 
   void start(List<CacheAspectSupport> all) {
-    // An application's own interceptor takes the place of Spring's, whose bean remains.
+    // Prefer the application's own interceptors, because Spring's bean then exists but is unused.
     List<CacheAspectSupport> custom =
         all.stream().filter(each -> !(each instanceof ProtectingCacheInterceptor)).toList();
     List<CacheAspectSupport> aspects = custom.isEmpty() ? all : custom;

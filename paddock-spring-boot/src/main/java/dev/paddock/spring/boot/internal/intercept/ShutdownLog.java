@@ -69,7 +69,7 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
   @Override
   public void stop() {
     running = false;
-    // The application, or another context, may have a handler here already.
+    // Add the handler only if neither the application nor another context has added one.
     if (engineLogger.getHandlers().length == 0) {
       engineLogger.addHandler(relay);
     }

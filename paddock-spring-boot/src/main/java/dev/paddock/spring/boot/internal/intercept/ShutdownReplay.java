@@ -86,7 +86,7 @@ public final class ShutdownReplay implements SmartLifecycle {
         CompletableFuture.allOf(CompletableFuture.allOf(replays), CompletableFuture.allOf(loads));
     Workers.awaitQuietly(usual, stepTimeout);
 
-    // After an outage, the application's client may wait half a minute before it reconnects.
+    // Resend on new connections, as the client may take 30 seconds to reconnect after an outage.
     List<Runnable> closers = new ArrayList<>();
     CompletableFuture<?>[] spares =
         Protection.adoptedStores(beans)

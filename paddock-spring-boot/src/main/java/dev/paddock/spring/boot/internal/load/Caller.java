@@ -31,7 +31,7 @@ public final class Caller {
   private final @Nullable Object[] args;
   private final long startNanos = System.nanoTime();
 
-  @SuppressWarnings("deprecation") // Its replacement needs Java 19.
+  @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private final long threadId = Thread.currentThread().getId();
 
   private final boolean holdsConnection;
@@ -44,8 +44,7 @@ public final class Caller {
     this(
         method,
         args,
-        // An asynchronous method resumes on another thread, so this thread's connection does not
-        // count.
+        // Ignore this thread's connection for an async method, which resumes on another thread.
         !(method instanceof Method cached && ResultKind.of(cached) != ResultKind.BLOCKING)
             && HeldConnections.onThisThread(),
         TransactionSynchronizationManager.isActualTransactionActive()
@@ -74,7 +73,6 @@ public final class Caller {
         : new Caller(Cache.class, new Object[] {loader}, CallTrace.NONE);
   }
 
-  /** Describes a subscription to the publisher that this call returned. */
   public Caller forSubscriber(ContextView context) {
     TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
     return new Caller(
@@ -106,7 +104,7 @@ public final class Caller {
         holdsConnection,
         System.nanoTime() - startNanos,
         false,
-        // A read-write transaction may hold row locks.
+        // Treat a read-write transaction as a lock holder, because it may hold row locks.
         () -> mayHaveWritten || ContendedLocks.areHeldBy(threadId),
         mayHaveWritten,
         hasDeferredPuts,

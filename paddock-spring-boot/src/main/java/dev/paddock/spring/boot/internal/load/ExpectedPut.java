@@ -24,7 +24,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Intercepts Spring's put of a loaded value, so that it is stored under the load's lease. A
  * transaction-aware cache puts only after the commit, and the load stays open until then.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+@SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public final class ExpectedPut implements TransactionSynchronization {
   /** Stores a loaded value under its lease, once Spring has serialized it. */
   public interface Fill {

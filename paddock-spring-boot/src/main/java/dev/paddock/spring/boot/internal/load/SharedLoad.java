@@ -44,7 +44,6 @@ public final class SharedLoad {
     this.put = put;
   }
 
-  /** Returns the load that the engine granted to this caller, or null if it granted none. */
   public @Nullable OpenLoad grantedLoad() {
     OpenLoad load = ownLoad;
     return load != null && load.isGranted() ? load : null;
@@ -69,7 +68,7 @@ public final class SharedLoad {
             finishAndStore(load, store, null, true);
             throw e;
           }
-          // A blocking put is complete when it returns.
+          // Ignore the returned future, because a blocking put has already completed.
           finishAndStore(load, store, value, false);
           return value;
         },
@@ -81,8 +80,7 @@ public final class SharedLoad {
   public void storeWithoutLease(@Nullable Object value) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      // A put now would keep the enclosing load of this key from storing its result, which must
-      // win.
+      // Leave the put to the enclosing load of this key, or that could not store its own result.
       deferToOuterLoad(outer, value);
     } else if (cacheable.test(value)) {
       entry.putWithoutLease(() -> put.accept(value));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A key whose load cannot be shared, as in an outage. Each caller runs the method within the load
  * limit, and then Spring's put if {@code stores} is set.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+@SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Object id)
     implements ProtectedEntry {
   public UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores) {
@@ -27,7 +27,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
   }
 
   /** Runs a method on this thread within a cache's load limit. */
-  @SuppressWarnings("NullAway") // It returns what the method does.
+  @SuppressWarnings("NullAway") // The result is null only if the method returns null.
   public static <T extends @Nullable Object> T call(
       dev.paddock.Cache<?, ?> engine, Supplier<T> method) {
     Supplier<Claimant> caller = () -> new Claimant(null, HeldConnections.onThisThread(), 0, true);

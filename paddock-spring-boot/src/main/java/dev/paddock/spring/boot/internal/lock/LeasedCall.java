@@ -53,7 +53,6 @@ final class LeasedCall {
     this.invocation = invocation;
   }
 
-  /** Runs the method body on this thread. */
   @Nullable Object proceed() throws Throwable {
     if (CacheTransaction.mayWrite()) {
       onJoinedTransaction();
@@ -83,7 +82,6 @@ final class LeasedCall {
     }
   }
 
-  /** Releases this call's share of the lease, then runs the task on the executor. */
   void releaseThen(Runnable task) {
     releaseThen(Duration.ZERO, task);
   }

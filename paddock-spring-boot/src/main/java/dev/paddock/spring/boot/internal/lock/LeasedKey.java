@@ -85,7 +85,7 @@ public final class LeasedKey {
         Stream.concat(
                 templateVariables(leased.value()),
                 bareVariables(leased.value()).filter(parameters::contains))
-            // If the key has the parameter too, each value does get its own lock.
+            // Allow a parameter that is also in the key, since each value then gets its own lock.
             .filter(variable -> bareVariables(leased.key()).noneMatch(variable::equals));
     Stream<String> elsewhere =
         Stream.of(

@@ -102,7 +102,6 @@ public final class LeasedMethod {
     options = leased.interruptOnLoss() ? chosen.interruptOnLoss() : chosen;
   }
 
-  /** Returns the default options, with a callback that logs a lost lease. */
   public static LeaseOptions optionsThatLogLoss() {
     return LeaseOptions.defaults()
         .onLost(

@@ -49,7 +49,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
       Supplier<@Nullable DefaultLock> defaultLock,
       Supplier<PaddockProperties> properties,
       UnaryOperator<@Nullable String> placeholders) {
-    // Memoized, because bean lookups fail while the context shuts down.
+    // Memoize the beans, because lookups fail while the context shuts down.
     this.lockBean = Beans.memoize(lock);
     this.defaultLock = defaultLock;
     this.properties = Beans.memoize(properties);

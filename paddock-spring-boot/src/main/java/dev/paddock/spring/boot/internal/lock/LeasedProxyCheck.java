@@ -147,7 +147,7 @@ public final class LeasedProxyCheck
             LeasedMethod.describe(method)
                 + "the bean was created too early to be proxied; inject it lazily into post-processors");
       }
-      // Spring stops matching at a bean's first leased method; this validates the others.
+      // Validate each leased method, because Spring stops matching at a bean's first one.
       var unused = interceptor.matches(method, type);
     }
   }

@@ -41,7 +41,7 @@ final class LeasedPublishers {
               return subscribe(method, requests.apply(enclosing));
             });
     ReactiveAdapter adapter = method.reactiveAdapter;
-    // singleOrEmpty holds the value back until this call has released its share of the lease.
+    // Use singleOrEmpty to delay the value until this call has released its share of the lease.
     Publisher<Object> result = method.multiValued ? work : work.singleOrEmpty();
     return adapter == null ? result : adapter.fromPublisher(result);
   }

@@ -70,7 +70,7 @@ final class LeasedRequest {
     } catch (IllegalStateException lost) {
       return CompletableFuture.failedFuture(lost);
     }
-    // A copy wraps failures in a CompletionException, as the stages below do.
+    // Copy the future, so that a nested call also wraps its failure in a CompletionException.
     return nested == null ? acquireAndRun() : nested.runAsync().copy();
   }
 

@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** Keeps a stack of the leases under which each thread is running. */
 public final class LeasedScopes {
-  // Weak, because a ShedLock lock may be unlocked by another thread, or never.
+  // Hold scopes weakly, because a ShedLock lock may be unlocked by another thread, or never.
   private static final ThreadLocal<Deque<WeakReference<Scope>>> SCOPES =
       ThreadLocal.withInitial(ArrayDeque::new);
 

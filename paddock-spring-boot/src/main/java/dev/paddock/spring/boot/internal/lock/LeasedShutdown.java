@@ -77,7 +77,7 @@ public final class LeasedShutdown
     if (neededByLocks.isEmpty()) {
       return;
     }
-    // Newest first, as Spring would destroy them, but executors before the beans that they call.
+    // Destroy the newest beans first, as Spring does, but executors before the beans they call.
     Collections.reverse(names);
     names = names.stream().filter(name -> !neededByLocks.contains(name)).toList();
     for (String name : names) {

@@ -34,7 +34,7 @@ public final class LockNames {
   }
 
   private static String sha256(String name) {
-    // A charset would replace unpaired surrogates, and so merge different names.
+    // Hash the raw chars, since a charset would replace unpaired surrogates and so merge names.
     ByteBuffer chars = ByteBuffer.allocate(2 * name.length());
     chars.asCharBuffer().put(name);
     try {

@@ -110,7 +110,7 @@ public class RegistryLock implements Lock {
       return true;
     }
     if (own != null && own.timedLease == null) {
-      // If this returned false, LockRegistryLeaderInitiator would step down without unlocking.
+      // Throw, because on false LockRegistryLeaderInitiator would step down without unlocking.
       throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
     }
     Duration expiry = settings.renewsTimedLocks().getAsBoolean() ? null : ttl;
@@ -130,7 +130,7 @@ public class RegistryLock implements Lock {
           hold.begin(own);
           return true;
         }
-        // Another thread of this process has lost its lease, but is still in its critical section.
+        // Release and wait, because a local thread that lost its lease has not unlocked yet.
         hold.release();
         if (other != null) {
           var unused =
@@ -294,7 +294,7 @@ public class RegistryLock implements Lock {
       if (timedLease == null) {
         log.warn(
             "Thread " + thread.getName() + " ended without unlocking " + name + "; it will expire");
-        // Not released now, since work that the thread started may still rely on the lock.
+        // Let the lease expire, because work that the thread started may still rely on the lock.
         var unused = sharedLease.leave(TimedLease.capAtMax(lease.remaining()));
       }
     }

@@ -75,7 +75,7 @@ final class RetryingAcquisition {
               if (retry.canRetry(error)) {
                 var unusedTimer = Timers.after(StoreRetry.RETRY_DELAY, this::retryAsync);
               } else if (Thread.currentThread().equals(timerThread)) {
-                // The application's stages may block, so they must not run on the JDK's timer.
+                // Leave the JDK's timer thread, because the application's callbacks may block.
                 result.defaultExecutor().execute(() -> complete(lease, error));
               } else {
                 complete(lease, error);

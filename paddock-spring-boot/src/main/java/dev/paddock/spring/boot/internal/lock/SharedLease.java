@@ -135,7 +135,7 @@ public final class SharedLease implements WorkScope.Sharing {
       lease.onLost(
           () -> {
             lost = true;
-            // Each watcher gets its own task, because stopping a call runs application code.
+            // Run each listener in its own task, because stopping a call runs application code.
             lossListeners.forEach(DirectCalls.executor(lease)::execute);
           });
     }

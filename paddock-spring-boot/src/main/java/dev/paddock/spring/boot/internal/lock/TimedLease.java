@@ -105,7 +105,7 @@ public final class TimedLease {
       }
       ended = true;
     }
-    // If the lease has already expired, its loss callback has logged a warning.
+    // Warn only if the lease is still valid, because a lost lease has already been logged.
     if (lease.isValid()) {
       log.warn(
           "Lock \""

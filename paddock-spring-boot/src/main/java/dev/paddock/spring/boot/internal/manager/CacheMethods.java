@@ -44,12 +44,10 @@ public final class CacheMethods {
     types.values().forEach(ValueTypes::createCodecs);
   }
 
-  /** Returns whether the method with this qualified name is cacheable in this cache. */
   boolean isCacheableIn(String cache, String method) {
     return cacheableMethods.getOrDefault(cache, Set.of()).contains(method);
   }
 
-  /** Names the cacheable methods of a cache, for messages. */
   String describeMethods(String cache) {
     Set<String> names = new TreeSet<>(cacheableMethods.getOrDefault(cache, Set.of()));
     return names.isEmpty() ? "its loaders" : String.join(", ", names);
@@ -69,7 +67,7 @@ public final class CacheMethods {
         }
         if (cacheable) {
           cacheableMethods(cache).add(name);
-          // A transaction is named after the class that declares the annotation or is proxied.
+          // Add the name with the declaring class too, because a transaction may use either name.
           cacheableMethods(cache)
               .add(method.getDeclaringClass().getName() + "." + method.getName());
         }
@@ -122,7 +120,6 @@ public final class CacheMethods {
         : declared;
   }
 
-  /** Returns a suspend function's result type, from its {@code Continuation} parameter. */
   private static Type suspendResultType(Method method) {
     Type[] parameters = method.getGenericParameterTypes();
     Type result = typeArgument(parameters[parameters.length - 1], Object.class);

@@ -43,7 +43,7 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
   @Override
   public CompletableFuture<Boolean> revokeLeasesAsync(Collection<KeyRange> ranges) {
     if (OpenLoad.find(NativeEntry.id(cache, key), OpenLoad.current()) != null) {
-      // The evicting method is itself loading the key, and must keep its lease.
+      // Revoke nothing, because the evicting method is itself loading the key and needs its lease.
       return completedFuture(true);
     }
     return completedFuture(key)

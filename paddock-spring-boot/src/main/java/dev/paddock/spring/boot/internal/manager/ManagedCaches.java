@@ -114,7 +114,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     types.open(codecs, schemaVersion(name), classLoader, packages);
     CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
     CacheOptions.apply(name, properties, builder);
-    // Outside the map's lock, because a customizer may look up beans.
+    // Run the customizers outside computeIfAbsent, because they may look up beans.
     customizers.forEach(each -> each.customize(name, builder));
     return caches.computeIfAbsent(name, absent -> buildCache(name, types, builder));
   }
@@ -124,11 +124,11 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     boolean computedTtl = applySpringSettings(spring, builder);
     PrefixedKeys keys = new PrefixedKeys(spring);
     boolean standardKeys = trySetDefault(() -> builder.keyFormat(keys));
-    // Spring's Cache.clear must always work, and it needs tags.
+    // Enable tags, because Spring's Cache.clear needs them.
     trySetDefault(() -> builder.tagLag(TAG_LAG));
     trySetDefault(() -> builder.coolDown(Duration.ZERO));
     trySetDefault(() -> builder.adaptiveWaiting(true));
-    // SpringCache makes its own copies.
+    // Turn off copying of values, because SpringCache makes its own copies.
     trySetDefault(() -> builder.copyValues(false));
     boolean background =
         setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
@@ -167,7 +167,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
               "caching is off, because a custom keyFormat can't be combined with a computed"
                   + " prefix. Move the prefix into the key format, or remove the key format");
     }
-    // A loader set on the builder runs without call options, so its values could not be tagged.
+    // Tag values by prefix unless the builder has a loader, whose calls cannot be given tags.
     boolean tagged =
         standardKeys
             && spring.computesPrefix()

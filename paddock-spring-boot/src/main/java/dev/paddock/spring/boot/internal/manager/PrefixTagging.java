@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Tags every value with its computed prefix, so that one tenant can be cleared without the others.
  * It wraps the engine's cache, because applications also write through {@code getNativeCache()}.
  */
-@SuppressWarnings("unchecked") // keys and values of Spring's caches are plain objects
+@SuppressWarnings("unchecked") // Spring's cache keys and values are plain objects.
 final class PrefixTagging implements InvocationHandler {
   private final Cache<Object, Object> target;
   private final PrefixedKeys keys;

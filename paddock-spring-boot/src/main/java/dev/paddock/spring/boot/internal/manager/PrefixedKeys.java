@@ -55,7 +55,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
     if (key instanceof BoundKey bound) {
       return format(bound.prefix, bound.key);
     }
-    // The actuator passes keys as they are stored.
+    // Add no prefix to a byte array, because the actuator passes keys in their stored form.
     return format(key instanceof byte[] ? null : settings.computedPrefix(), key);
   }
 
@@ -75,7 +75,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
       if (!(key instanceof SimpleKey)) {
         throw e;
       }
-      // RedisCacheManager accepts any object among several arguments, so the call must not fail.
+      // Use a random key instead of failing, because RedisCacheManager accepts any arguments.
       warnings.warnOnce(SimpleKey.class, "every call is a miss, because " + e.getMessage());
       return SpringKeys.INSTANCE.format(UUID.randomUUID());
     }
@@ -83,7 +83,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   private Object convert(Object key) {
     Class<?> type = key.getClass();
-    // JDK types and records have a format of their own, under which values are already stored.
+    // Do not convert JDK types or records, because that would change the keys of stored values.
     if (type.getClassLoader() == null || key instanceof SimpleKey || key instanceof Record) {
       return key;
     }

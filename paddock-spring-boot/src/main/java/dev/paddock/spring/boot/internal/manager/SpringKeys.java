@@ -70,7 +70,7 @@ public final class SpringKeys implements KeyFormat<Object> {
         || key instanceof List<?>
         || key instanceof Set<?>
         || key instanceof Map<?, ?>
-        // Other kinds of Pageable may hold more, such as a cursor.
+        // Match PageRequest exactly, because other Pageables may hold more, such as a cursor.
         || key.getClass() == PageRequest.class
         || (key instanceof Pageable page && page.isUnpaged())
         || key instanceof Record
@@ -145,7 +145,7 @@ public final class SpringKeys implements KeyFormat<Object> {
   }
 
   private static String formatSimple(Object key) {
-    // Only Date itself, because some of its java.sql subclasses do not support toInstant.
+    // Match Date exactly, because some of its java.sql subclasses do not support toInstant.
     if (key.getClass() == Date.class) {
       return ((Date) key).toInstant().toString();
     }
@@ -167,7 +167,7 @@ public final class SpringKeys implements KeyFormat<Object> {
     if (isCompound(key)) {
       return formatCompound(key);
     }
-    // RedisCacheManager identifies a value object by its toString too.
+    // Use toString if the class overrides it, as RedisCacheManager does.
     return OVERRIDES_TO_STRING.get(key.getClass()) ? key.toString() : formatFields(key);
   }
 

@@ -51,7 +51,7 @@ public final class SubscriberContexts implements MethodInterceptor {
     Object result =
         invokeWith(subscribed, cacheInterceptor, new ContextInvocation(call, subscribed));
     if (subscribed.getNumberOfDependents() == 0) {
-      // Spring has asked for no load: it calls the method itself, for each subscriber.
+      // No load is waiting for the context: Spring calls the method itself for each subscriber.
       return result;
     }
     return onSubscribe(

@@ -132,7 +132,7 @@ final class TransactionalReads {
         return holder.getConnection().getTransactionIsolation()
             == Connection.TRANSACTION_READ_COMMITTED;
       } catch (SQLException | RuntimeException e) {
-        // The level is unknown, so this load is not stored, and the next one asks again.
+        // Report the isolation level as unknown: this load is not stored, and the next asks again.
         return null;
       }
     }

@@ -200,7 +200,7 @@ public final class ValueTypes implements Codec<Object> {
       return encodeWithCustomCodec(value);
     }
     List<?> tree = tree(value);
-    // Jackson calls getters, which must not touch the caller's object.
+    // Encode a copy, because Jackson calls getters, which could change the caller's object.
     Object copy = verifiedCopy(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
       // Use only declared and basic types, because other instances may not know any other type
@@ -246,7 +246,7 @@ public final class ValueTypes implements Codec<Object> {
     try {
       return value.equals(back) || TreeWriter.sameContent(value, back);
     } catch (UnsupportedValueException e) {
-      // Only the application's codec can see inside this value.
+      // Trust the application's codec, because Paddock cannot compare the contents of this value.
       return true;
     }
   }
@@ -276,7 +276,7 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   private void warnNotStored(Object value, Throwable cause) {
-    // Messages of other exceptions may quote the value.
+    // Log only Paddock's own exception message, because others may quote the cached value.
     String reason =
         cause instanceof UnsupportedValueException
             ? cause.getMessage()
@@ -356,7 +356,7 @@ public final class ValueTypes implements Codec<Object> {
       this.rawClass = ResolvableType.forType(type).toClass();
     }
 
-    @SuppressWarnings("unchecked") // only instances of the raw type are encoded
+    @SuppressWarnings("unchecked") // Only instances of the raw type are encoded.
     Codec<Object> codec() {
       Codec<Object> made = codec;
       if (made == null) {

@@ -109,7 +109,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
           writes.deleteNow(range);
         }
       } else if (keptDigests.isEmpty() || !writes.writer().isDirect()) {
-        // The clear of a custom writer cannot leave anything out.
+        // Clear everything: there is nothing to keep, or a custom writer's clear cannot skip keys.
         writes.deleteNow(range);
       } else {
         clear(writers, store.route(), () -> intactKeys(writes, store.route()));

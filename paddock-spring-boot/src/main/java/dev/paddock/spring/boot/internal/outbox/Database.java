@@ -128,7 +128,6 @@ record Database(
     return String.valueOf(schema != null ? schema : connection.getCatalog());
   }
 
-  /** Returns the schema of the outbox table that this connection writes to. */
   String tableSchemaOf(Connection connection) throws SQLException {
     String schema = schemaOf(connection);
 

@@ -36,7 +36,7 @@ final class DelayedPuts {
             put.run();
           } finally {
             if (!tokenByKey.remove(key, token)) {
-              // A later write may have begun just before the put.
+              // Undo the put, because it may have overwritten a newer write of this key.
               undo.run();
             }
           }

@@ -108,7 +108,7 @@ final class JdbcRecorder implements OutboxRecorder {
         continue;
       }
       try {
-        // Spring releases a bound connection when the transaction ends.
+        // Do not close this connection, because Spring releases it when the transaction ends.
         Connection connection = DataSourceUtils.getConnection(source);
         if (!connection.getAutoCommit()) {
           inserted |= rows.insert(relays, source, connection, row);
@@ -173,9 +173,9 @@ final class JdbcRecorder implements OutboxRecorder {
     if (call != null) {
       began = TransactionStart.earlier(began, call.startNanos);
     }
-    // A value that is put normally reflects its own thread's commits, so they do not outdate it.
-    // They do count for a loaded value, and for a direct put after an inner transaction, because
-    // those values may have been read first.
+    // Ignore this thread's own commits when checking a put, because its value normally reflects
+    // them. Count them for a loaded value, and for a direct put after an inner transaction, because
+    // those values may have been read before the commit.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER

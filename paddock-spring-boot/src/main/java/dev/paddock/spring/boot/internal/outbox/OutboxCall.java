@@ -73,7 +73,7 @@ final class OutboxCall {
             CURRENT_PUT_OWNER.set(outer);
           }
           if (rows != null && rows.count() == before) {
-            // A transaction-aware cache has deferred the put.
+            // Record the outbox row here, because a transaction-aware cache has deferred the put.
             record(cache, key);
           }
         }
@@ -127,7 +127,6 @@ final class OutboxCall {
     return CURRENT.get() != null;
   }
 
-  /** Returns whether this thread is inside a {@code @CacheEvict} or {@code @CachePut} method. */
   static boolean isInsideEvictOrPut() {
     OutboxCall frame = CURRENT.get();
     while (frame != null && !frame.evictsOrPuts()) {
@@ -184,7 +183,7 @@ final class OutboxCall {
   private void finish() {
     OutboxRows rows = isBlocking() ? null : OutboxRows.current();
     if (rows != null) {
-      // Spring evicts when the result completes, which may be on another thread.
+      // Record an async method's evictions now, as Spring may run them later on another thread.
       recordOperations(rows, false);
     }
     if (keyUnknownAtCommit && WARNED_METHODS.add(call.method())) {
@@ -238,7 +237,7 @@ final class OutboxCall {
   /** Records the changes of all annotated methods that this thread is running. */
   static void recordAll(OutboxRows rows) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
-      // A method that commits in a loop must not scan the keyspace after each commit.
+      // Postpone clears after the first commit, or a loop of commits would scan Redis each time.
       frame.recordOperations(rows, frame.sawCommit && !frame.hasCachePut());
       frame.sawCommit = true;
     }
@@ -303,7 +302,7 @@ final class OutboxCall {
               || operation.isConditionPassing(value))
           && (!hasResult || operation.canPutToCache(value));
     } catch (RuntimeException e) {
-      // The method has not ended. If the expression still fails then, Spring reports it.
+      // Assume that it applies. If the expression still fails after the method, Spring reports it.
       return true;
     }
   }
@@ -312,7 +311,7 @@ final class OutboxCall {
     try {
       return canEvaluate(operation.getOperation().getKey()) ? operation.key(value) : null;
     } catch (RuntimeException e) {
-      // If the expression still fails when the method ends, Spring reports it.
+      // Treat the key as unknown. If the expression still fails later, Spring reports it.
       return null;
     }
   }
@@ -329,8 +328,8 @@ final class OutboxCall {
       try {
         WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
       } catch (RuntimeException e) {
-        // Spring's own eviction reports a bad key to the error handler. A failed insert prevents
-        // the commit by itself.
+        // Do not rethrow. Spring's own eviction reports a bad key to the error handler, and a
+        // failed insert already prevents the commit.
         if (!(e instanceof DataAccessException) && !WARNED_OF_FAILURE.getAndSet(true)) {
           log.warn(
               "The outbox does not cover a write to cache "

@@ -40,7 +40,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    // A repository's transaction advice is in a second proxy, behind the one that caches.
+    // Search nested proxies too: a repository's transaction advice is behind its caching proxy.
     boolean cached = false;
     for (Object each = bean;
         each instanceof Advised proxy;
@@ -149,7 +149,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
     /** Fails at startup if {@link #all} cannot read the callbacks of this version of Spring. */
     static void requireReadable() {
       if (TransactionSynchronizationManager.isSynchronizationActive()) {
-        // The probe must not leave its callbacks in a transaction of the application.
+        // Skip the check, because it would leave callbacks in the application's transaction.
         return;
       }
       TransactionSynchronizationManager.initSynchronization();

@@ -61,7 +61,6 @@ final class OutboxRows extends OncePerTransaction {
   private @Nullable RuntimeException failure;
   private int count;
 
-  /** Whether rows are buffered until {@link #insertDeferred}. */
   private boolean defersInserts;
 
   /** Whether the commit is done. Spring still reports an active transaction in its callbacks. */
@@ -210,7 +209,7 @@ final class OutboxRows extends OncePerTransaction {
     if (status != STATUS_COMMITTED || !OutboxCall.isRunning()) {
       ExpectedEvictions.clear();
     }
-    // Spring reports an unknown outcome for most commits that fail, such as in JPA's final flush.
+    // Undo on an unknown outcome too, which Spring reports for most failed commits, as in JPA.
     if (status != STATUS_COMMITTED) {
       rollBackTo(0);
     }

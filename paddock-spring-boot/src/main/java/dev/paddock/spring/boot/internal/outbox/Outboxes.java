@@ -106,7 +106,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
       sources.put(name, other);
     }
     if (settings.getTable() != null && !settings.getTable().matches("[\\w$.]+")) {
-      // The name is concatenated into SQL statements.
+      // Reject other characters, because the table name is concatenated into SQL.
       throw new InvalidPropertyException(
           "paddock.outbox.table",
           settings.getTable(),
@@ -152,7 +152,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   /** Opens the outboxes, now that migrations and schema scripts have run. */
   @Override
   public void afterSingletonsInstantiated() {
-    // The relay must also run for a lazy manager that this process never uses.
+    // Create lazy managers too, so that their relay runs even if this process never uses them.
     beans
         .getBeansOfType(CacheManager.class, false, true)
         .forEach(

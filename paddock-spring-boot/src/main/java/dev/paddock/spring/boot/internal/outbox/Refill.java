@@ -50,14 +50,14 @@ final class Refill {
 
   void runDeferredClears() {
     for (Clear clear : deferredClears) {
-      // Background puts may still be waiting for earlier deliveries.
+      // Wait for this thread's outbox deliveries, and for the background puts queued behind them.
       OutboxDeliveries.await();
       AdoptedCache cache = clear.writes.cache();
       try {
         new AdoptedRow(cache.name(), clear.range, puts.digestsOf(cache))
             .deliver(clear.writes.writer().store());
       } catch (RuntimeException e) {
-        // The application did not ask for this second clear, so it must not get the exception.
+        // Only log the failure, because the application did not ask for this second clear.
         log.warn(
             "Cache "
                 + Logs.escaped(cache.name())

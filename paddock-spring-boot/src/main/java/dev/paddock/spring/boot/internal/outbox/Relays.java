@@ -97,7 +97,7 @@ final class Relays {
     }
     discoverTables();
     if (firstOutbox == null) {
-      // Opening is expected to throw an exception that says what is missing.
+      // No table was found. Open one anyway, to get the exception that says what is missing.
       firstOutbox = opener.open(targets.values().iterator().next(), tables.table, null);
     }
     scheduleDiscovery();
@@ -122,7 +122,7 @@ final class Relays {
     if (locationsRejectingInserts.contains(location)) {
       return null;
     }
-    // An unqualified table name inserts into the connection's own schema.
+    // Prefer the unqualified table name, which inserts into the connection's own schema.
     Outbox unqualified = unqualifiedOutbox;
     return unqualified != null ? unqualified : requireNonNull(firstOutbox);
   }
@@ -234,7 +234,7 @@ final class Relays {
         continue;
       }
       String label = database.label() + "." + schema;
-      // Identifiers are never quoted, so a schema whose name needs quotes is unreachable.
+      // Skip a schema whose name needs quotes, because the outbox never quotes identifiers.
       String table = schema.matches("[A-Za-z_][\\w$]*") ? schema + "." + tables.table : null;
       boolean listed = tables.schemas.stream().anyMatch(schema::equalsIgnoreCase);
       if (table == null) {

@@ -96,8 +96,8 @@ final class SpareDelivery implements DeliveryRoute {
   boolean activateIfNeeded() {
     if (lock.tryLock()) {
       try {
-        // A custom writer always uses the application's connection, so restarts and failovers must
-        // be detected on that connection too.
+        // Use no spare connection with a custom writer. It always writes on the application's
+        // connection, so restarts and failovers must be detected there too.
         boolean needed =
             !closed
                 && !StoreWriters.of(store).hasCustomWriter()

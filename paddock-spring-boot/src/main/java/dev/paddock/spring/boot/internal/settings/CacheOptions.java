@@ -376,7 +376,7 @@ public final class CacheOptions {
     var invalid =
         new InvalidPropertyException(
             source(cache, properties, name, setting),
-            // Another thread may have rejected it already.
+            // Allow for a missing value, because another thread may have dropped it already.
             get(cache, properties, setting).map(String::valueOf).orElse(""),
             reason);
     Optional<Variable> variable = findEnvironmentVariable(cache, properties, setting);

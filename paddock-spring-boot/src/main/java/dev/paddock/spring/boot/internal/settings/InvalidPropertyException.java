@@ -13,7 +13,7 @@ public final class InvalidPropertyException extends RuntimeException {
   private final String property;
 
   public InvalidPropertyException(String property, Object value, RuntimeException cause) {
-    // A builder's message starts with the Java name of the option, which would only confuse here.
+    // Remove the option's Java name from the builder's message, because the user set a property.
     super(
         property
             + " = "

@@ -180,7 +180,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           warnings.add(warning);
         }
       }
-      // Spring loads the classes, but does not check that they extend Throwable.
+      // Check that the overload-exceptions extend Throwable, because Spring only loads them.
       if (isBindingPaddockProperties()
           && name.getLastElement(Form.UNIFORM).equals("overloadexceptions")
           && result instanceof List<?> types) {

@@ -60,13 +60,13 @@ class TemplateDeleter extends KeyDeleter {
 
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
-    // A cluster client may split a multi-key DEL by key, and delete a value before its lease.
+    // Do not batch a DEL that a cluster client may split, or a value could go before its lease.
     boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().isCrossSlotAtomic());
     if (alone || !Thread.currentThread().equals(batchingThread)) {
       return super.del(keys);
     }
     batchedKeys.addAll(List.of(keys));
-    // The combined command may be refused where a single one is not, as with CROSSSLOT.
+    // Retry these keys alone if Redis rejects the batched DEL, as with CROSSSLOT.
     return fallBackOnErrorReply(batchReply, refusal -> super.del(keys));
   }
 

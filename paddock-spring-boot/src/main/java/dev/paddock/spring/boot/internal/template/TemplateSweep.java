@@ -51,7 +51,7 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
       if (FactoryRoute.isOutage(e)) {
         throw e;
       }
-      // Jedis refuses SCAN on a cluster, and so may an ACL.
+      // Fall back to KEYS, because Jedis refuses SCAN on a cluster, and an ACL may forbid it.
       keys = FactoryDeleter.list(lister, pattern.get(), 0);
     }
     FactoryDeleter.sweep(

@@ -65,14 +65,13 @@ public final class CacheTransaction implements TransactionSynchronization, Order
             instanceof CacheTransaction bound)) {
       return null;
     }
-    // Spring does not suspend a completed transaction when one of its callbacks begins another.
+    // Ignore a completed transaction whose callback began this one, as Spring leaves it bound.
     return !bound.completing
             || TransactionSynchronizationManager.getSynchronizations().contains(bound)
         ? bound
         : null;
   }
 
-  /** Returns the instance for this thread's transaction, and registers one if necessary. */
   public static CacheTransaction getOrRegister() {
     CacheTransaction found = current();
     if (found == null) {

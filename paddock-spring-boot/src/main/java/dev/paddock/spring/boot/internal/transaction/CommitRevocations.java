@@ -36,7 +36,6 @@ public final class CommitRevocations {
       return CompletableFuture.completedFuture(true);
     }
 
-    /** Called if the commit's wait for the revocation times out. */
     default void onRevocationTimeout() {}
   }
 

@@ -20,7 +20,7 @@ public final class DeferredWrites {
   /** A write of one key, or a clear if the key is null. */
   private record Write(String cache, @Nullable Object key) {
     static Write of(Cache cache, @Nullable Object key) {
-      // Methods that take an id as a number and as text reach the same key in Redis.
+      // Compare numbers and UUIDs as text, because 42 and "42" are the same key in Redis.
       boolean plain = key instanceof Number || key instanceof UUID;
       return new Write(cache.getName(), plain ? String.valueOf(key) : key);
     }

@@ -55,7 +55,7 @@ public final class AllowedClasses {
       return;
     }
     if (type.getName().startsWith("com.google.common.collect.")) {
-      // Guava collections come back as JDK collections, which a declared Guava type can't hold.
+      // Reject a declared Guava type, because Guava collections are restored as JDK collections.
       if (hasDeclaredSupertype(type)) {
         throw new UnsupportedValueException(type, "is declared by its Guava type");
       }
@@ -110,7 +110,7 @@ public final class AllowedClasses {
         }
       }
     } catch (LinkageError | TypeNotPresentException e) {
-      // A field's type is missing from the class path. Storing such a value logs a warning.
+      // Skip a class with a field type that is missing. Storing such a value logs a warning.
       return;
     }
     allowed.put(type.getName(), type);
@@ -128,8 +128,7 @@ public final class AllowedClasses {
     } catch (ClassNotFoundException | LinkageError e) {
       throw new UnsupportedValueException("it names a class that this application does not have");
     }
-    // JDK classes serve as array components and enums only: ClassLayout refuses to instantiate
-    // them.
+    // Allow JDK classes for arrays and enums. That is safe: ClassLayout never instantiates them.
     if (type.isArray()
         || (ClassLayout.isJdk(type) && (type.isPrimitive() || name.startsWith("java.")))) {
       return type;
@@ -145,7 +144,7 @@ public final class AllowedClasses {
       visitClass(type);
       return type;
     }
-    // An application's collection class, returned as a plain List or Map.
+    // Allow the application's collection classes, which a method may return as a List or Map.
     if (own && (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type))) {
       visitClass(type);
       return type;

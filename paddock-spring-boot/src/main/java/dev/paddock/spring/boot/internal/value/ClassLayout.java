@@ -51,7 +51,6 @@ final class ClassLayout {
   /** Static final fields that may hold an instance of the class, as in a Kotlin object. */
   final Map<String, Field> constants = new HashMap<>();
 
-  /** The JDK collection that the class extends, if any. */
   final @Nullable Container collectionSuperclass;
 
   private final Class<?> type;
@@ -115,7 +114,7 @@ final class ClassLayout {
     if (!field.trySetAccessible()) {
       throw new UnsupportedValueException(type, "is in a module that is not open");
     }
-    // Positions in a hash table may depend on identity hash codes, which differ in a copy.
+    // Reject custom hash tables: their layout may depend on identity hashes, which a copy changes.
     if (field.getType().isArray()
         && (Set.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type))) {
       throw new UnsupportedValueException(type, "has its own hash table");

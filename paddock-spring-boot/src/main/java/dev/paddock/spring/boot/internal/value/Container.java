@@ -174,7 +174,7 @@ enum Container {
     if (value instanceof SortedMap<?, ?> map) {
       return map.comparator();
     }
-    // An unmodifiable wrapper hides its comparator, but its spliterator does not.
+    // Get the comparator from the spliterator, because an unmodifiable wrapper hides it.
     Spliterator<?> keys = keys(value).spliterator();
     return keys.hasCharacteristics(Spliterator.SORTED) ? keys.getComparator() : null;
   }

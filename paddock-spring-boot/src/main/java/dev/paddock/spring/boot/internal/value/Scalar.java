@@ -161,7 +161,7 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
         parse);
   }
 
-  @SuppressWarnings("JavaUtilDate") // the application chose the type
+  @SuppressWarnings("JavaUtilDate") // The application chose to cache a Date.
   private static String millis(Date date) {
     return Long.toString(date.getTime());
   }

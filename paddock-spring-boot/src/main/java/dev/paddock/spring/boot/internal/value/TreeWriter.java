@@ -121,7 +121,7 @@ public final class TreeWriter {
           writeNode(entry.getValue()));
     }
     Container kind = Container.of(value);
-    // Factories such as List.of() may or may not share their empty instances.
+    // Ignore the identity of empty collections, which factories such as List.of() may share.
     if (forComparison && kind != null && Container.items(value).isEmpty()) {
       return list(writeNode(kind.constructorArgument(value)));
     }
@@ -148,7 +148,7 @@ public final class TreeWriter {
     ClassLayout layout = ClassLayout.of(value.getClass());
     String type = reportClassAndGetName(value.getClass());
     if (type.startsWith("kotlin.") && type.endsWith("LazyImpl")) {
-      // Evaluating a lazy property replaces its lambda with data.
+      // Evaluate a Kotlin lazy property, so that its value is stored instead of its lambda.
       Method getter = ClassUtils.getMethod(value.getClass(), "getValue");
       ReflectionUtils.makeAccessible(getter);
       ReflectionUtils.invokeMethod(getter, value);

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A put that the application has made, and the command that sends it to the original writer. */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 public record AdoptedPut(
     AdoptedWrites writes,
     byte[] key,
@@ -54,7 +54,7 @@ public record AdoptedPut(
    * always removed. Both run on this thread, on which a custom writer may depend. It awaits {@code
    * due} after the revocation, so that in an outage the two share one timeout.
    */
-  @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
+  @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
     writes.run(
         revokingChange(value),

@@ -48,7 +48,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (writer.revokesOnSameServer() || !started.isCompletedExceptionally()) {
         return started;
       }
-      // The lease may be on another shard, or the factory may route the pool's threads elsewhere.
+      // Only warn: the failed lease revocation may have gone to another server than the write.
       writer.warnOfFailedRevocation();
       return completedFuture(true);
     }

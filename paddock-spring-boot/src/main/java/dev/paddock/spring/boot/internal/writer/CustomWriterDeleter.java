@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /** Deletes values through a custom writer, which alone knows where they are. */
-@SuppressWarnings("removal") // The only names that Spring Data Redis 3 and 4 have in common.
+@SuppressWarnings("removal") // Only remove() and clean() exist in both Spring Data Redis 3 and 4.
 final class CustomWriterDeleter extends FactoryDeleter {
   CustomWriterDeleter(WriterBinding writer, String name) {
     super(writer, name, count -> {});

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /** A key that a caller did not find through a custom writer or connection factory. */
-@SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+@SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   private static final Duration WRITE_WAIT = Duration.ofSeconds(1);
 
@@ -138,7 +138,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
+  @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public Runnable removal() {
     WriterKey key = writerKey;
     return () -> key.writer().withoutStatistics().remove(key.cache().name(), key.key());

@@ -153,7 +153,7 @@ public class FactoryDeleter extends KeyDeleter {
         connection.keyCommands().del(receipts);
       }
     } catch (DataAccessException e) {
-      // An ACL that forbids Paddock's lease keys must not keep the values from being deleted.
+      // Ignore errors other than outages, so that an ACL on lease keys cannot block the clear.
       if (FactoryRoute.isOutage(e)) {
         throw e;
       }
@@ -176,7 +176,7 @@ public class FactoryDeleter extends KeyDeleter {
           scan == null
               ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)
               : redis.scan(scan);
-      // A failed scan must not end the sweep while a batch is still being deleted.
+      // Delay a scan error until the current batch is deleted, so the clear does not end early.
       return keys.map(ByteUtils::getBytes)
           .buffer(BATCH_SIZE)
           .concatMapDelayError(
@@ -201,7 +201,7 @@ public class FactoryDeleter extends KeyDeleter {
   public @Nullable Scope scopeOf(KeyRange range) {
     String text = new String(range.bytes(), UTF_8);
     int standard = text.indexOf(name + "::");
-    // Any prefix but Spring's "name::" may also cover data that is not the cache's.
+    // Trust only Spring's "name::" prefix to be exclusive. Others may also match unrelated data.
     String prefix = standard >= 0 ? text.substring(0, standard) + name + "::" : writer.prefix(name);
     KeyRange whole = prefix == null ? null : range.widenedTo(prefix);
     return whole == null ? null : new Scope(whole, standard >= 0);

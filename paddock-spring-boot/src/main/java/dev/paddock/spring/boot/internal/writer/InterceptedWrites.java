@@ -85,7 +85,8 @@ final class InterceptedWrites {
             (byte[]) requireNonNull(call.getArguments()[2]),
             () -> {
               if (!new WriterKey(writer, cache, key).awaitPendingWrites()) {
-                // putIfAbsent must not return an evicted value, so a failed delete throws.
+                // Repeat the failed delete, or throw, so that putIfAbsent never returns an evicted
+                // value.
                 writes.deleteNow(KeyRange.key(key));
               }
               return call.proceed();

@@ -129,7 +129,7 @@ final class ProtectedRead {
 
   private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
     Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
-    // A custom writer may depend on the caller's thread, so its read cannot wait.
+    // Do not await pending writes with a custom writer, which may need the caller's thread.
     if (pending == null || !writer.isDirect()) {
       return retrieve(read, call, pending == null);
     }
@@ -202,7 +202,7 @@ final class ProtectedRead {
       Supplier<byte[]> loader,
       @Nullable Duration ttl) {
     WriterRead read = WriterRead.current();
-    // The cache deserializes the bytes after the writer has returned them.
+    // Share the raw bytes, because each caller's cache deserializes its own copy from them.
     Function<byte[], @Nullable ValueWrapper> copy =
         bytes -> {
           if (read != null) {
@@ -251,7 +251,7 @@ final class ProtectedRead {
         | LoadFailedException
         | TooManyLoadsException
         | PaddockInterruptedException e) {
-      // Wrap it, because a lenient error handler would swallow any other type and run the method.
+      // Wrap the exception, or a lenient error handler would swallow it and run the method.
       throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);
     }
   }

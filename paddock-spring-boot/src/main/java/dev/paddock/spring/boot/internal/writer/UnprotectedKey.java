@@ -22,7 +22,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /** One key of a cache whose protection is off. In observe mode, it counts reads and loads. */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 record UnprotectedKey(
     WriterBinding writer,
     AdoptedCache cache,
@@ -57,7 +57,7 @@ record UnprotectedKey(
       observation.onRead(found != null);
       return found;
     }
-    // The application gets its writer's own future.
+    // Only observe the reply, so that the application still gets its writer's own future.
     var unused =
         reply.whenComplete(
             (value, failure) -> {
@@ -136,7 +136,7 @@ record UnprotectedKey(
 
   /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
   private byte[] store(byte[] value, @Nullable Duration ttl) {
-    // The writer's get-or-load stores only if the key is missing, and then returns the same array.
+    // Use get-or-load as a put-if-absent: it returns our own array only if it has stored it.
     boolean alreadyPresent =
         writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false) != value;
     if (observation != null) {

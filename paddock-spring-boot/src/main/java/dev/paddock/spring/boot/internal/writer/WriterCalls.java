@@ -105,7 +105,7 @@ public final class WriterCalls {
       }
     }
     if (reads && writer.route().hasAddressChanged()) {
-      // The factory's server or database has changed, so running loads may belong to the old one.
+      // Share no loads after the factory's server or database changed: they may be for the old one.
       return call.proceed();
     }
     return switch (method) {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One key of an adopted cache, and the commands that Paddock itself sends for it. */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   /** Identifies the key in this process. Without a prefix, caches of different names share keys. */
   Object id() {

@@ -124,7 +124,7 @@ public final class WriterRead {
       reads++;
       return null;
     }
-    // On another thread, a per-call prefix may yield a different key for the same lookup.
+    // Skip the key check for a single read, since a computed prefix may differ on this thread.
     return reads == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
         ? valueToReplay
         : null;
@@ -205,7 +205,6 @@ public final class WriterRead {
     accessedCache = cache;
   }
 
-  /** Returns the engine of the cache that this lookup read, or null unless it has a load limit. */
   public dev.paddock.@Nullable Cache<Object, Object> engineWithLoadLimit() {
     AdoptedCache cache = accessedCache;
     return cache != null && cache.engine().configuration().loadLimit() != null
