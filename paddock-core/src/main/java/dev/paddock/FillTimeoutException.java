@@ -9,7 +9,7 @@ import java.time.Duration;
 /**
  * Thrown when a value was not loaded in time and the caller has no stale value or fallback. The
  * limit was {@link CacheBuilder#maxWait}, {@link CacheBuilder#hardLoadTimeout} or {@link
- * CacheBuilder#maxLoadTime}; the message says which. The load may still finish and store its value.
+ * CacheBuilder#maxLoadTime}. The load may still finish and store its value.
  */
 public class FillTimeoutException extends PaddockException {
   private static final long serialVersionUID = 1;

@@ -29,8 +29,7 @@ final class Utf8 {
 
   static String decode(byte[] bytes) throws CharacterCodingException {
     String quick = new String(bytes, UTF_8);
-    // U+FFFD either replaces malformed bytes or is part of the text. The strict decoder can tell
-    // which.
+    // Decode again strictly on U+FFFD, which may be real text or stand for malformed bytes.
     return quick.indexOf(REPLACEMENT) < 0
         ? quick
         : UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();

@@ -46,7 +46,7 @@ final class WarmUp {
         builder
             .environment(environment)
             .store((surroundings, options) -> new WarmUpStore(surroundings))
-            .commandTimeout(Duration.ofHours(1)) // so that a starved JVM logs no outage
+            .commandTimeout(Duration.ofHours(1)) // A slow JVM must not log an outage.
             .closeOnShutdown(false)
             .build()) {
       Cache<String, String> cache =

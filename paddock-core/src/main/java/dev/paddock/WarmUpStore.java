@@ -66,8 +66,7 @@ final class WarmUpStore implements FillStore {
     return new HintSubscription() {
       @Override
       public CompletionStage<Boolean> ready() {
-        // Never completes, because the waiter would then poll again and could discard the only
-        // notification.
+        // Never complete, or the waiter would poll again and could lose the only notification.
         return new CompletableFuture<>();
       }
 

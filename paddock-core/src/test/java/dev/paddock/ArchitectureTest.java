@@ -231,7 +231,7 @@ final class ArchitectureTest {
   }
 
   private static boolean is(CodeUnitAccessTarget target, Class<?> owner, String... names) {
-    // A monitor's methods are called by way of any class.
+    // Match methods of Object on any owner, because every class inherits them.
     return (owner == Object.class || owner(target).equals(owner.getName()))
         && Arrays.asList(names).contains(target.getName());
   }

@@ -244,7 +244,7 @@ final class CacheBuilderTest {
           .withMessageContaining(option.min.toString())
           .withMessageContaining(option.max.toString());
 
-      // What was refused counts as not set.
+      // Set the option again, because a rejected value leaves it unset.
       assertThat(option.set.apply(builder, option.standard)).isSameAs(builder);
     }
   }
@@ -269,7 +269,7 @@ final class CacheBuilderTest {
 
   @ParameterizedTest
   @EnumSource
-  @SuppressWarnings("NullAway") // What a caller without null checks may do.
+  @SuppressWarnings("NullAway") // Passes null on purpose.
   void duration_null_isRefused_namingTheOption(DurationOption option) {
     assertThatNullPointerException()
         .isThrownBy(() -> option.set.apply(builder(), null))
@@ -534,7 +534,7 @@ final class CacheBuilderTest {
         .withMessageMatching("(?s).*was set to .*" + option.before + ".* before.*");
   }
 
-  @SuppressWarnings("NullAway") // What a caller without null checks may do.
+  @SuppressWarnings("NullAway") // Passes null on purpose.
   @Test
   void others_null_areRefused() {
     assertThatNullPointerException()

@@ -164,7 +164,7 @@ final class CallOptionsTest {
     }
   }
 
-  @SuppressWarnings("NullAway") // What a caller without null checks may do.
+  @SuppressWarnings("NullAway") // Passes null on purpose.
   @Test
   void null_isRefused() {
     CallOptions<Long, String> options = defaults();

@@ -87,7 +87,7 @@ final class KeyFormatsTest {
   void standard_inAnotherLocale_isTheSame() {
     Locale before = Locale.getDefault();
     try {
-      // Digits and the dotless i differ there.
+      // Use locales that have other digits or a dotless i.
       for (String tag : List.of("ar-EG-u-nu-arab", "tr-TR", "hi-IN-u-nu-deva")) {
         Locale.setDefault(Locale.forLanguageTag(tag));
         assertThat(STANDARD.format(-12L)).asString(UTF_8).isEqualTo("-12");
@@ -134,7 +134,7 @@ final class KeyFormatsTest {
     assertThatNullPointerException().isThrownBy(() -> formatNull(STANDARD));
   }
 
-  @SuppressWarnings({"NullAway", "DataFlowIssue"}) // What a caller without null checks may do.
+  @SuppressWarnings({"NullAway", "DataFlowIssue"}) // Passes null on purpose.
   private static void formatNull(KeyFormat<Object> format) {
     format.format(null);
   }

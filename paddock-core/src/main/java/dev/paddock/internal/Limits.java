@@ -34,7 +34,7 @@ public final class Limits {
     if (maxWait.compareTo(floor) <= 0) {
       return MAX_DEFAULT_LEASE_CAP;
     }
-    // A waiter must outlast the lease of a loader that crashed, and then another load.
+    // Use 2/5 of maxWait, so that a waiter outlasts a crashed loader's lease and the next load.
     Duration cap = Collections.max(List.of(maxWait.multipliedBy(2).dividedBy(5), floor));
     return Collections.min(List.of(cap, MAX_DEFAULT_LEASE_CAP));
   }

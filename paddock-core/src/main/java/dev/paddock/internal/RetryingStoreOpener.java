@@ -181,7 +181,7 @@ public final class RetryingStoreOpener<S> {
       scheduleRetry(this::tryOnce);
       return;
     } catch (PaddockException e) {
-      // Interrupted: the executor is being closed.
+      // Stop retrying: the thread was interrupted because the executor is closing.
       LOGGER.log(System.Logger.Level.DEBUG, "gave up opening the store", e);
       return;
     } catch (RuntimeException e) {

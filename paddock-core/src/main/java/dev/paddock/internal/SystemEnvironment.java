@@ -52,7 +52,7 @@ public final class SystemEnvironment implements Environment {
       return (ExecutorService)
           Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
     } catch (ReflectiveOperationException e) {
-      // Java 17 to 20: no virtual threads.
+      // Use platform threads on Java 17 to 20, which have no virtual threads.
       return Executors.newCachedThreadPool(daemonThreadFactory("paddock-worker"));
     }
   }
@@ -88,7 +88,7 @@ public final class SystemEnvironment implements Environment {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      // A task that overlaps close() is expected to fail if it submits more work.
+      // Ignore failures after close(), when a task can no longer submit more work.
       if (!timers.isShutdown()) {
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
@@ -113,8 +113,7 @@ public final class SystemEnvironment implements Environment {
 
   @Override
   public double randomUnit() {
-    // Early refresh needs a random number for every hit, and SecureRandom takes a lock shared by
-    // the whole JVM.
+    // Avoid SecureRandom's JVM-wide lock, because early refresh calls this on every hit.
     return ThreadLocalRandom.current().nextDouble();
   }
 

@@ -123,7 +123,7 @@ public final class ReplayQueue<T> {
       if (closed) {
         return false;
       }
-      // Added first, so that readers never see an empty queue.
+      // Add before removing, so that readers never see an empty queue.
       entries.put(target, new Entry(target, 0, send));
       entries.keySet().removeIf(other -> !other.equals(target));
       updateTimer();
@@ -271,7 +271,7 @@ public final class ReplayQueue<T> {
   private void updateTimer() {
     boolean needed = !closed && !entries.isEmpty();
     if (needed && timer == null) {
-      // Jittered, so that processes do not all retry together.
+      // Add jitter, so that processes do not all retry together.
       timer = schedule(this::retry, RETRY_NANOS / 2 + Math.floorMod(env.randomLong(), RETRY_NANOS));
     } else if (!needed) {
       cancelTimer();

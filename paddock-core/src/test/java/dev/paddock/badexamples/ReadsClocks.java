@@ -82,7 +82,7 @@ final class ReadsClocks {
     return Instant::now;
   }
 
-  @SuppressWarnings("JavaUtilDate") // It is what the rule is about.
+  @SuppressWarnings("JavaUtilDate") // Breaks the rule on purpose.
   Date date() {
     return new Date();
   }

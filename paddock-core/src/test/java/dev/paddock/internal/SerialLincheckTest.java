@@ -94,7 +94,7 @@ final class SerialLincheckTest {
 
   private static void run(Executor serial) {
     AtomicInteger running = new AtomicInteger();
-    // Not thread-safe: one turn at a time, and each sees what the one before it did.
+    // Use an unsynchronized list, because tasks run one at a time and see earlier writes.
     List<Integer> order = new ArrayList<>();
     Interleavings.atOnce(
         () -> submit(serial, running, order, 10), () -> submit(serial, running, order, 20));

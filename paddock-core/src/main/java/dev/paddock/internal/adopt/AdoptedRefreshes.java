@@ -110,7 +110,7 @@ final class AdoptedRefreshes implements Refreshes {
     Refresh refresh = new Refresh(state, hit, blocking);
     running.add(refresh);
     Claim claim = requester.refresh(key, due, blocking, claimant, refresh);
-    // The schedule must be updated before the caller sees the answer.
+    // Use a separate future, so that the schedule is updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
     var unused =
         claim

@@ -61,8 +61,6 @@ final class OrderedWrites implements Writes {
     this.revocations = new Revocations(cache, flights, unconfirmed);
   }
 
-  // ---------------------------------------------------------------- writes by the caller
-
   @Override
   public boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
     boolean shortLived =
@@ -213,8 +211,6 @@ final class OrderedWrites implements Writes {
     }
   }
 
-  // ---------------------------------------------------------------- writes in the background
-
   @Override
   public void put(Change change, Supplier<CompletionStage<?>> send) {
     revocations.detachInProcess(change.range());
@@ -277,7 +273,7 @@ final class OrderedWrites implements Writes {
     List<GrantedLoad<?, ?>> own = revocations.callerLoadsOfKey(change);
     own.forEach(load -> load.fillAfter(write.attempt));
     CompletableFuture<?> revoked = revocations.revoke(change);
-    // A put may block while it connects, so it must not run on the store's I/O thread.
+    // Move a put off the store's I/O thread, because it may block while it connects.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
@@ -385,8 +381,6 @@ final class OrderedWrites implements Writes {
     return revocations.revokeRanges(ranges, deleter, own);
   }
 
-  // ---------------------------------------------------------------- reads and replay
-
   @Override
   public boolean isIdle() {
     return unconfirmed.isEmpty() && revocations.isEmpty();
@@ -444,7 +438,7 @@ final class OrderedWrites implements Writes {
       KeyWrite write = unconfirmed.latest(range);
       attempt = write == null ? DONE : retry(write, write.deleter.forReplay()).outcome();
     }
-    // A successful write leaves the queue, so any write that remains needs another attempt.
+    // Fail if a write is still pending, so that the replay queue tries again.
     return attempt.thenCompose(
         ignored ->
             (range.isPattern() ? unconfirmed.queuedClear(range) : unconfirmed.latest(range)) == null

@@ -185,7 +185,6 @@ final class RefreshSchedule {
     scheduleCheck(key, maxLoadNanos);
   }
 
-  /** Schedules another check after a refresh could not start. */
   void postpone(KeyState key) {
     scheduleCheck(key, minBackoffNanos);
   }

@@ -41,7 +41,6 @@ final class UnconfirmedWrites {
   private static final int MAX_EXEMPT_KEYS = 100_000;
   private static final CompletableFuture<Boolean> IDLE = completedFuture(true);
 
-  /** The decision on whether a write may send its command now. */
   sealed interface SendDecision {
     /** Send the command, and call {@link #onCommandEnded} when it has succeeded or failed. */
     record Send() implements SendDecision {}
@@ -71,7 +70,7 @@ final class UnconfirmedWrites {
     this.cache = cache;
     this.replay = replay;
     this.capacity = cache.config().maxQueuedInvalidations();
-    // Clears are retried apart from keys, because a server may refuse only one kind.
+    // Retry clears and key evictions separately, because a server may refuse only one kind.
     this.queue =
         new ReplayQueue<>(
             cache.engine().env(),
@@ -129,8 +128,6 @@ final class UnconfirmedWrites {
                 .filter(clear -> clear.deleter.isDirect())
                 .toList());
   }
-
-  // ---------------------------------------------------------------- keys
 
   KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
     return withLock(
@@ -311,8 +308,6 @@ final class UnconfirmedWrites {
         });
   }
 
-  // ---------------------------------------------------------------- clears
-
   /** Starts tracking a clear. Beyond {@link #MAX_CLEARS}, it runs untracked, as in plain Spring. */
   PendingClear add(KeyRange range, Deleter deleter, State state) {
     return withLock(
@@ -475,8 +470,6 @@ final class UnconfirmedWrites {
           return true;
         });
   }
-
-  // ---------------------------------------------------------------- the queue
 
   private boolean enqueue(KeyRange range, Throwable failure) {
     if (!queue.add(range, () -> replay.apply(range))) {

@@ -77,7 +77,7 @@ record WriteAttempt(
   public CompletableFuture<Boolean> settled() {
     CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
     if (engine.isClosed()) {
-      // The timer below may never fire.
+      // Also end the wait when the engine stops, because the timer below may never fire.
       var unused = engine.stopped().thenRun(() -> settled.complete(trustedOnTimeout));
     }
     if (settled.isDone()) {

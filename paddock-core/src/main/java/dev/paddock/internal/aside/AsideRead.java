@@ -139,7 +139,7 @@ final class AsideRead<V, E extends Exception> {
 
   @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
   private @Nullable V loadOrWait(AppKey.@Nullable Hit<V> due) throws E {
-    // The loader's class identifies the call site. No argument is known apart from the key.
+    // Identify the call site by the loader's class. Pass no arguments, as only the key is known.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
       return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::load);
@@ -167,8 +167,8 @@ final class AsideRead<V, E extends Exception> {
         result.write();
       }
     } else if (load.followsEviction() && key.writeTiming() == WriteTiming.AT_COMMIT) {
-      // A fill would reach Redis before the transaction's queued write, which would then overwrite
-      // it.
+      // Queue the write in the transaction. If it were sent now, the transaction's earlier change
+      // of the key would overwrite it at the commit.
       result.write();
     } else if (load.changedItsKey()) {
       // The loader's own write may have revoked the lease. Write the result anyway, as hand-written
@@ -177,8 +177,7 @@ final class AsideRead<V, E extends Exception> {
     } else if (key.isDirect()) {
       fill(load, result);
     } else {
-      // If the transaction may have changed the row, its value must overwrite that of an older
-      // load.
+      // Overwrite an older load's value only if this transaction may have changed the row.
       load.writeAndNotify(load.grant().isInDoubt() ? result::replace : result::writeIfAbsent);
     }
     return value;
@@ -202,7 +201,7 @@ final class AsideRead<V, E extends Exception> {
     }
     Fill outcome = fill.get();
     if (missed && key.earlierRedisFailure() == null && outcome == Fill.UNPROTECTED) {
-      // Redis answers the application but not the engine, perhaps because of an ACL.
+      // Write with the application's client: Paddock's commands fail, perhaps because of an ACL.
       result.writeIfAbsent();
     } else if (missed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
       key.runIgnoringOutage(key::checkType);

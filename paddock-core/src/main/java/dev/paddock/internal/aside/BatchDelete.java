@@ -65,7 +65,7 @@ final class BatchDelete<V> {
   }
 
   private void send(List<AsideKey<V>> batch, List<Write> writes) {
-    // A transaction may defer the application's own command until its commit.
+    // In a transaction, use the application's delete, which may be deferred until the commit.
     boolean own = first.isInTransaction();
     Function<Deleter, CompletableFuture<?>> start =
         deleter -> {

@@ -30,7 +30,7 @@ record PlainRead<V, E extends Exception>(
     }
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
-      // An extra read would add an unexpected reply to the caller's pipeline or MULTI.
+      // Skip the sampling read in a pipeline or MULTI, where it would add an unexpected reply.
       if (observation != null && key.writeTiming() != WriteTiming.UNKNOWN) {
         observation.sampleAvoidableLoad(this::readHit);
       }

@@ -112,7 +112,6 @@ final class BulkCall<K, V> extends Call<K, V> {
     outcome.compareAndSet(null, CALLER_LEFT);
   }
 
-  /** Returns the result, or null if the call has not succeeded. */
   @SuppressWarnings("unchecked") // Only answer() stores a Lookup.
   @Nullable Lookup<V> resultOrNull() {
     return outcome.get() instanceof Lookup<?> lookup ? (Lookup<V>) lookup : null;

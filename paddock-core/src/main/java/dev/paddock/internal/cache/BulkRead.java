@@ -357,7 +357,6 @@ final class BulkRead<K, V> {
     return new BulkResult<>(emptyMap(), emptySet(), emptyMap(), emptySet());
   }
 
-  /** Returns the values, or throws if any key has failed. */
   static <K, V> Map<K, V> valuesOrThrow(
       String cache, Collection<?> asked, BulkResult<K, V> result) {
     if (result.isComplete()) {

@@ -165,7 +165,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     try {
       return lookup(key).value();
     } catch (StoreException e) {
-      // The failure was reported as an event. This method treats an outage as a miss.
+      // Treat an outage as a miss. The failure has already been reported as an event.
       return null;
     }
   }

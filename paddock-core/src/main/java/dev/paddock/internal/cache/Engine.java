@@ -225,7 +225,7 @@ public final class Engine {
   /** Closes the engine, and waits for a bounded time or until the thread is interrupted. */
   public void close() {
     CompletableFuture<@Nullable Void> done = closeAsync();
-    // A listener must not wait, because closing waits for the work that called the listener.
+    // Do not wait inside a listener, because closing waits for the work that called the listener.
     if (!Events.isInsideListener()) {
       await(done);
     }
@@ -246,7 +246,6 @@ public final class Engine {
         LOGGER.log(System.Logger.Level.WARNING, "closing continues in the background");
       }
     } catch (InterruptedException e) {
-      // Closing continues in the background.
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
       throw new IllegalStateException("closing failed", e.getCause());
@@ -332,7 +331,7 @@ public final class Engine {
       try {
         Runtime.getRuntime().removeShutdownHook(thread);
       } catch (IllegalStateException e) {
-        // The JVM is shutting down and runs the hook: closing twice is harmless.
+        // Leave the hook if the JVM is already shutting down. Closing twice is harmless.
         LOGGER.log(System.Logger.Level.DEBUG, "closed by JVM shutdown", e);
       }
     }

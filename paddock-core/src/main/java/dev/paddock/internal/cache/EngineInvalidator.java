@@ -83,7 +83,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     return new Invalidation(kind, cache.name(), target, request.aheadMillis(), request.ttlMillis());
   }
 
-  // The same configuration object means the same cache, also behind a decorator.
+  // Compare configurations by identity, which also recognizes a cache behind a decorator.
   @SuppressWarnings({"unchecked", "ReferenceEquality"})
   private <K> CacheEngine<K, ?> engineOf(Cache<K, ?> cache) {
     CacheEngine<?, ?> built = caches.get(requireNonNull(cache, "cache").name());

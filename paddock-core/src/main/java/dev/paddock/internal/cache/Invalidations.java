@@ -199,10 +199,10 @@ final class Invalidations {
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
-      // A concurrent read may already have replayed the invalidation and emptied the queue.
+      // Check for an empty queue, as a concurrent read may already have replayed the invalidation.
       onConfirmed(() -> {});
     }
-    // While closing there may be no further replay, so callers must not rely on one.
+    // Return false while closing, because the queue may never be replayed.
     return queued && !cache.engine().isClosed();
   }
 

@@ -128,7 +128,7 @@ final class ReadCoalescer<K, V> {
   private void send(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
-    // If a queued invalidation is replayed first, an I/O thread sends the GET, and must not block.
+    // Block only on the calling thread, as an I/O thread sends a GET that had to await a replay.
     Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.callIfAvailable(
         cache,

@@ -315,7 +315,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().subscribeToChanges();
-    // Compared by identity: a newly read copy may enter the near cache, so it needs its own check.
+    // Reuse a tag check only for the same entry object, as a new copy may enter the near cache.
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {

@@ -81,7 +81,7 @@ final class RecentGenerations {
 
   private static CompletableFuture<Generation> share(
       Shard shard, Reading latest, Supplier<CompletableFuture<Generation>> read) {
-    // The shared read may fail because of its own key, for example one that the ACL denies.
+    // Read again if the shared read fails, because an ACL may deny only that read's key.
     return latest
         .reply
         .handle((generation, error) -> error == null && !shard.needsReadPerKey)

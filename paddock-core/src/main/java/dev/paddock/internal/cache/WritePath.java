@@ -188,7 +188,7 @@ final class WritePath {
    */
   private void awaitTagReplay(List<String> tags) {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
-    // Registered so that closing ends the wait.
+    // Register the wait, so that closing the cache ends it.
     long id = ids.incrementAndGet();
     pending.put(id, ended);
     cache.policy().pending().replayTags(tags, error -> ended.complete(null));
@@ -264,7 +264,7 @@ final class WritePath {
       done.complete(null);
       return;
     }
-    // The put failed, so the store may still hold the old value.
+    // Invalidate the key after a failed put, because the store may still hold the old value.
     invalidations.invalidateKey(
         key,
         true,
@@ -347,7 +347,7 @@ final class WritePath {
   private WriteOrder.Write invalidationWrite(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detach(key);
-    // Merged writes share this result. Each decides whether being queued counts as success.
+    // Keep the raw result apart from done, because merged writes may differ in acceptQueued.
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     var unused =
         result.whenComplete(

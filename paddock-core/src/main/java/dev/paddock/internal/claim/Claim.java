@@ -46,7 +46,7 @@ public interface Claim {
             || (caller.arguments() != null
                 && Arrays.deepEquals(caller.arguments().toArray(), arguments.toArray()));
       } catch (RuntimeException | StackOverflowError e) {
-        // A broken equals must not fail a call that works without Paddock.
+        // Treat the arguments as different: a broken equals must not fail the call.
         return false;
       }
     }

@@ -126,7 +126,7 @@ public final class Observation {
                     if (failure == null) {
                       recordCheckedLoad(found != null, weight);
                     } else {
-                      // The application did not ask for this read, so it must not see the failure.
+                      // Pause sampling and hide the failure: the caller never asked for this read.
                       samplingSuspended = true;
                     }
                   });

@@ -191,7 +191,7 @@ public final class ClaimLoop<V> {
       return onCancelled();
     }
     if (permitOnly) {
-      // The cache is switched off or closed, and so limits nothing.
+      // Load without a permit, because the cache is switched off or closed.
       return load(null, blocking);
     }
     if (answer instanceof Claim.Value value) {
@@ -368,8 +368,7 @@ public final class ClaimLoop<V> {
         .handle(
             (value, thrown) -> {
               Throwable failure = thrown == null ? null : Completions.unwrap(thrown);
-              // A method may also give up by itself with a CancellationException. That is a
-              // failure.
+              // Count a CancellationException as a failure unless the caller has stopped waiting.
               load.close(failure, left.isDone() && failure instanceof CancellationException);
               if (failure == null) {
                 return CompletableFuture.<@Nullable V>completedFuture(result(load, value));

@@ -214,7 +214,7 @@ public final class OpenLoad {
   /** Runs the cached method with this load as the thread's {@link #current} one. */
   public <T extends @Nullable Object, E extends Throwable> T run(Method<T, E> method) throws E {
     OpenLoad before = CURRENT.get();
-    // The engine counts the loads that it runs itself.
+    // Do not add to the nesting depth if the engine runs the load, as it has already done so.
     int loads = kind == Kind.LOADER ? 0 : 1;
     LoadDepth.add(loads);
     CURRENT.set(this);

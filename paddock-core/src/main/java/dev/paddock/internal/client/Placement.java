@@ -14,9 +14,9 @@ public enum Placement {
   DIRECT(""),
 
   /**
-   * The engine grants loads under a key of its own, and stores only a short-lived signal there.
-   * Each caller reads and writes the value through the application's code on its own thread, so no
-   * value can reach another tenant.
+   * The engine uses a separate key for the lease, and stores only a short-lived "load finished"
+   * flag there. Each caller reads and writes the value through the application's code on its own
+   * thread, so no value can reach another tenant.
    */
   SIGNALLED(KeyRange.SIGNAL_PREFIX);
 

@@ -74,7 +74,7 @@ public final class UncommittedLoad {
    */
   static @Nullable UncommittedLoad begin(
       AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
-    // A degraded load has no lease, and each further command could cost a timeout.
+    // Skip tracking in an outage: there is no lease, and each command could cost a timeout.
     if (grant.isDegraded()
         || key.changesAtCommit()
         || !(evicted || grant.isInDoubt() || grant.isConfirming())) {
@@ -136,7 +136,7 @@ public final class UncommittedLoad {
         overtaken.thenCombine(
             filled,
             (evicts, fill) -> {
-              // After a failure, the value may have been stored all the same.
+              // Treat a failed write as possibly stored, because it may have reached Redis.
               onFillEnded(evicts, fill == Fill.FAILED);
               return fill;
             });

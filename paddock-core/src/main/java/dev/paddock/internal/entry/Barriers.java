@@ -183,7 +183,7 @@ public final class Barriers {
   }
 
   public BarrierRequest request(String label) {
-    // The marker must outlive every value that it invalidates, including those still being loaded.
+    // Keep the invalidation record longer than any value it affects, even one still being loaded.
     return request(
         label,
         Math.max(2 * retentionMillis, label.equals(CACHE_LABEL) ? CLEAR_MARKER_TTL_MILLIS : 0));
@@ -271,7 +271,7 @@ public final class Barriers {
       return Verdict.OUTDATED;
     }
     long now = env.nanoTime();
-    // A read is recent enough if it was sent within the lag, or after the call began.
+    // Trust cached invalidation times that were read within tagLag, or after the call began.
     long notBefore = lagNanos == 0 || callNanos - (now - lagNanos) < 0 ? callNanos : now - lagNanos;
     boolean unknown = false;
     boolean aging = false;
@@ -280,7 +280,7 @@ public final class Barriers {
       if (state != null && loadStartMillis <= state.millis) {
         return Verdict.OUTDATED;
       }
-      // With equal times the order is unknown, so read again.
+      // Treat a read at exactly notBefore as too old, because it may have come first.
       if (state == null
           || state.asOfNanos - notBefore <= 0
           || state.asOfNanos - notificationsMissedNanos < 0) {

@@ -145,7 +145,7 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // More than BATCH is taken only after a failure. Stay "sending" then, as sendNext follows.
+      // Keep sending set when a failure drains the whole queue, because sendNext() runs next.
       sending = !taken.isEmpty() || most > BATCH_SIZE;
     } finally {
       lock.unlock();
@@ -189,7 +189,7 @@ final class BatchedChangeLog {
     replies.incrementAndGet();
     Sample sample = new Sample(times.get(0), env.nanoTime());
     Sample best = bestSample(sample, sentNanos);
-    // A read can be a change too: if it creates the log, every key counts as changed at that time.
+    // Remember this process's changes. A read that creates the log counts as changing every key.
     if (times.lastIndexOf(sample.micros) > 0
         || batch.stream().anyMatch(call -> call.request.records())) {
       ownChanges.putIfAbsent(sample.micros, sample.receivedNanos);
@@ -211,10 +211,10 @@ final class BatchedChangeLog {
     Sample known = bestClockSample;
     if (known != null) {
       long nanos = known.latestNanosAt(sample.micros);
-      // A reading of the server's clock is up to a microsecond behind.
+      // Allow 1,000 ns, because the server rounds its time down to microseconds.
       if (nanos + 1_000 - sentNanos < 0) {
-        // The server's clock has stepped back. The log then reuses its last timestamp for new
-        // changes, so a timestamp no longer identifies our own change.
+        // Forget this process's changes, because the server's clock has stepped back. The log then
+        // reuses its last timestamp, so a timestamp no longer identifies one change.
         ownChanges.clear();
       } else if (nanos - sample.receivedNanos < 0) {
         return known;

@@ -58,7 +58,7 @@ final class ChangeSubscription implements ChangeListener {
             (yes, never) -> {
               events.subscribed(Boolean.TRUE.equals(yes));
               if (Boolean.TRUE.equals(yes)) {
-                // Changes before the subscription became active were missed.
+                // Drop cached state, as changes made before subscribing were not announced.
                 missed();
               } else {
                 subscription.close();
@@ -74,7 +74,7 @@ final class ChangeSubscription implements ChangeListener {
     try {
       engine.env().schedule(this::subscribe, RETRY_NANOS);
     } catch (RejectedExecutionException e) {
-      // The environment is closing, and so is the store.
+      // Give up, because the environment and the store are closing.
       return;
     }
   }
@@ -91,7 +91,7 @@ final class ChangeSubscription implements ChangeListener {
     if (barriers != null) {
       barriers.onInvalidationNotified(label, barrierMillis);
     }
-    // Update the near cache second, so that its new entries are checked against the new timestamp.
+    // Invalidate the near cache last, so that new entries are checked against this invalidation.
     if (near != null) {
       near.invalidateTagOrAll(label);
     }

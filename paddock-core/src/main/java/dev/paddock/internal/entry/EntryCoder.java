@@ -45,7 +45,6 @@ public final class EntryCoder<V> {
     return schemaVersion;
   }
 
-  /** An encoded value, possibly compressed. */
   public static final class Payload {
     final byte[] bytes;
 

@@ -59,7 +59,8 @@ public final class EntryFactory {
     long soft = jittered(Limits.millisRoundedUp(base), config.jitter(), engine.randomUnit());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Limits.millisRoundedUp(window);
-    // Without marker versions, a timestamp must outlive the values that it invalidates.
+    // Without markers, cap the TTL at how long tag invalidations are kept, or an invalidated value
+    // could become valid again.
     return new Ttl(
         soft,
         barriers == null || usesMarkers() ? hard : Math.min(hard, barriers.retentionMillis()));

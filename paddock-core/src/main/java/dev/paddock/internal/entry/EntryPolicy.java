@@ -164,7 +164,8 @@ public final class EntryPolicy<V> {
   }
 
   /**
-   * Returns whether tag invalidations allow callers that arrived during a load to share its value.
+   * Returns whether callers that joined mid-load may use the value, which they may not if its tags
+   * or cache may have been invalidated since the load began.
    */
   public boolean mayShare(
       @Nullable MarkerSnapshot markers, List<String> tags, long loadStartMillis) {

@@ -110,8 +110,7 @@ public final class MarkerSnapshot {
   }
 
   private boolean isInvalidated(String label, TagLog log) {
-    // An incomplete log does not matter if the marker has a timestamp, which covers all earlier
-    // invalidations.
+    // Ignore an incomplete log if the tag's marker has the time of its latest invalidation.
     return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);
   }
 
@@ -129,8 +128,7 @@ public final class MarkerSnapshot {
       if (barriers.wasInvalidatedSince(each.getKey(), raises)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
-        // Invalidate the entry itself, because the marker with the newer timestamp may have been
-        // lost.
+        // Mark the entry as invalid, because Redis may have lost the record of the invalidation.
         return entry.withLoadStart(0);
       }
       start = Math.max(start, marker.barrierMillis() + 1);
@@ -146,7 +144,7 @@ public final class MarkerSnapshot {
     long start = loadStartMillis;
     for (String label : Barriers.labelsOf(tags)) {
       Reply reply = initialMarkers.get(label);
-      // Another invalidation in the same millisecond would get the same timestamp.
+      // Skip an invalidation under 1 ms old, because a later one could get the same timestamp.
       if (reply != null && barriers.ageMillis(reply.marker()) > 0) {
         start = Math.max(start, reply.marker().barrierMillis() + 1);
       }

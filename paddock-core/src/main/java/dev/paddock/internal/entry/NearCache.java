@@ -88,7 +88,7 @@ public final class NearCache<K, V> {
 
   /** Returns the cached result for a key, or null if it is missing, expired or invalidated. */
   public @Nullable Lookup<V> get(K key) {
-    // Reading the clock is most of a hit's cost, and is cheaper before the lookups than after.
+    // Read the clock first: it is most of a hit's cost, and is slower after the lookups.
     long now = env.nanoTime();
     Entry<V> near = values.getIfPresent(key);
     if (near == null) {
@@ -162,7 +162,7 @@ public final class NearCache<K, V> {
       long readStartNanos,
       long stamp,
       int @Nullable [] tagStamps) {
-    // Arrays are compared by identity, so an array key would never be found again.
+    // Skip array keys, which are compared by identity and would never be found again.
     if (freshMillis <= 0 || stamp != stamp(storeKey) || key.getClass().isArray()) {
       return;
     }
@@ -172,7 +172,7 @@ public final class NearCache<K, V> {
       try {
         values.put(key, new Entry<>(answer, storeKey, env.nanoTime() + nanos, stamp, tagStamps));
       } catch (RuntimeException e) {
-        // An exception from the user's weigher or key must not fail the read.
+        // Skip caching, because an exception from the user's weigher or key must not fail the read.
         return;
       }
     }

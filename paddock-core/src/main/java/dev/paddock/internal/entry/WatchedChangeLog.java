@@ -133,7 +133,7 @@ public final class WatchedChangeLog implements ChangeLog {
     private void onReplyOverdue(
         CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
       if (log.replyCount() != replies && !reply.isDone()) {
-        // The log is responding, and this request is only queued behind others.
+        // Keep waiting: the log is responding, and this request is only queued behind others.
         await(reply, false);
         return;
       }

@@ -115,7 +115,7 @@ final class DelayedRelease {
     } else if (expires && engine.delayedReleases().size() > MAX_TRACKED_HOLDS) {
       engine.delayedReleases().remove(this);
     } else if (grantedMillis > longestMillis) {
-      // Repeating the request brings the lease back to Redlock servers that have restarted.
+      // Repeat the request, to restore the lease on Redlock servers that have restarted.
       scheduleExtendOrRelease(longestMillis * 1_000_000L / 3);
     } else {
       scheduleExtendOrRelease(Long.MAX_VALUE);

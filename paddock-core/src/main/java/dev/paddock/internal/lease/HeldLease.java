@@ -24,7 +24,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A lease that was granted to this process. */
 final class HeldLease implements Lease {
   /*
    * The state goes from HELD to ENDED, possibly through LOST, and late replies never move it back.
@@ -199,7 +198,7 @@ final class HeldLease implements Lease {
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean lastsLongEnough() {
-    // renewFor is only an upper bound, so it gets more slack than a requested lease time.
+    // Allow 10% slack for renewFor, which is only an upper bound, and about 1% otherwise.
     long leaseMillis = leaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
@@ -214,7 +213,7 @@ final class HeldLease implements Lease {
         return;
       }
       if (!isExpired() && lastsLongEnough()) {
-        // No more renewal is allowed. The loss timer will report the expiry.
+        // Stop renewing, as the lease now lasts long enough. The loss timer reports its expiry.
         renewalLimitReached = true;
         return;
       }
@@ -575,7 +574,7 @@ final class HeldLease implements Lease {
       long retryNanos =
           Math.max(leftNanos, Math.max(delayNanos, holdAtLeastNanos))
               + engine.gateway().timeoutMillis() * 1_000_000L;
-      // Apply the hold even after the local expiry, because the store keeps a lease a bit longer.
+      // Delay the release even if the lease has expired here, as the store keeps it a bit longer.
       if (delayNanos > 0) {
         new DelayedRelease(
                 engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)

@@ -590,7 +590,6 @@ public final class LeaseEngine {
     release(release.name(), release.owner(), release.retryNanos(), release.then());
   }
 
-  /** Releases a lease, or passes it to a waiter in this process. */
   void releaseOrHandOver(Release release) {
     LeaseQueue queue = queues.get(release.name());
     if (queue != null && store().inOrder()) {

@@ -63,7 +63,7 @@ final class LeaseGateway {
       deadlines.start(name, sent);
       stage = send.get();
     } catch (RuntimeException e) {
-      // Starting the deadline also throws if the lock has just been closed.
+      // Fail the operation. deadlines.start() can throw too, if the lock has just been closed.
       sent.accept(null, e);
       return;
     }

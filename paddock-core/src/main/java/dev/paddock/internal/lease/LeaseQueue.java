@@ -98,7 +98,6 @@ final class LeaseQueue {
         });
   }
 
-  /** Removes a waiter whose caller has stopped waiting. */
   void remove(LeaseWaiter waiter) {
     serial.execute(
         () -> {
@@ -202,7 +201,7 @@ final class LeaseQueue {
         DirectCalls.releaseUnused(lease);
       }
       leftMillis = grant.validMillis();
-      // Start a new time slice only if this process waited its turn instead of overtaking.
+      // Reset the limits on local handovers only if this process had to wait its turn for the lock.
       if (waitedForTurn && !handingOver) {
         handovers = 0;
         sliceStartNanos = engine.env().nanoTime();
@@ -210,7 +209,7 @@ final class LeaseQueue {
         handovers++;
       }
       waitedForTurn = false;
-      // Without a subscription, no extra attempt is needed, because subscribing triggers one.
+      // Ask again so that the store learns of the other waiters, unless subscribing will do so.
       retryImmediately = !storeKnowsOfWaiters && subscription != null && localHolder == null;
     } else {
       storeKnowsOfWaiters = error == null;

@@ -62,7 +62,7 @@ public final class LossInterrupter {
       if (each.interrupted) {
         thread.interrupt();
       } else if (each.enabled && each.lease.equals(lease)) {
-        // The enclosing work has lost the same lease, but its callback has not run yet.
+        // Interrupt enclosing work that lost the same lease, without waiting for its callback.
         each.interrupt();
       }
     }

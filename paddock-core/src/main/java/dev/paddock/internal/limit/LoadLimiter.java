@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * a permit. To prevent that, one permit can be reserved for loads that already have a connection.
  */
 public final class LoadLimiter {
-  /** A call that waits for a load. */
   public interface Waiter {
     /** Returns false for a refresh, which has a lower priority. */
     boolean needsValue();
@@ -361,8 +360,7 @@ public final class LoadLimiter {
 
   private void report() {
     int wanted = running + foreground.size() + refreshes.size();
-    // If callers are queued at maxConcurrentLoads, refreshes may be holding them up, so all loads
-    // count as urgent.
+    // Count refreshes as urgent too if they may be holding up callers at maxConcurrentLoads.
     int urgent =
         !foregroundAtBulkhead.isEmpty()
             ? wanted
@@ -432,8 +430,7 @@ public final class LoadLimiter {
         permit.queueLength = length;
         permit.listener.accept(Outcome.QUEUED);
         if (permit.released) {
-          // Free the queue slot now for the next request, because release() does so only after this
-          // loop.
+          // Free the queue slot now, because release() does so only after this loop.
           dequeue(permit);
         }
       }

@@ -117,7 +117,7 @@ final class PermitLease {
   void excludeReservedPermit() {
     reservedPermits = 1;
     size--;
-    // Idle permits were counted against the larger size, so they must be asked for again.
+    // Request the permits again, because the store granted them under the larger limit.
     reportDue |= allowedLoads > 0;
     allowedLoads = usingLocalShare ? Math.min(allowedLoads, fallbackShare()) : 0;
   }
@@ -194,8 +194,7 @@ final class PermitLease {
                 () -> {
                   if (replyCount == before) {
                     outageSuspected = false;
-                    // Only a reply from the store ends the fallback, and an idle lease would send
-                    // no request.
+                    // Force a request even if idle, because only a reply ends the fallback.
                     reportDue = true;
                     fallBack(UNREACHABLE);
                   }
@@ -282,7 +281,7 @@ final class PermitLease {
                     onFailure(lastTry);
                   }
                   if (!stops.isEmpty() && pendingLeaves.isEmpty() && isIdle()) {
-                    // Another request would register this process with the limit again.
+                    // Send no more requests, as they would register this process again.
                     reportDue = false;
                     deactivate();
                   } else if (engine.isClosed()) {

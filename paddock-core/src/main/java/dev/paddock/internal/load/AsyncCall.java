@@ -49,7 +49,6 @@ public final class AsyncCall<K, V> extends Call<K, V> {
       executor.execute(() -> run(step));
       return true;
     } catch (RejectedExecutionException e) {
-      // The executor was shut down with the Paddock, or by its owner.
       future.completeExceptionally(new PaddockClosedException("closed while reading " + storeKey));
       return false;
     }

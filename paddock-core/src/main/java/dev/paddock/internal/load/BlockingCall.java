@@ -93,7 +93,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   @Override
   public void answerInline(Lookup<V> value) {
-    // This is the caller's thread, so there is nobody to unpark.
+    // Skip the unpark, because this is already the caller's thread.
     OUTCOME.compareAndSet(this, null, value);
   }
 
@@ -141,7 +141,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         LockSupport.park(this);
         if (Thread.interrupted()) {
           interrupted = true;
-          // After its own load, the caller waits only for the store, which has a timeout.
+          // Keep waiting if this caller has already loaded: storing the value has a timeout.
           if (!loaded) {
             end(
                 new Failed(
@@ -151,7 +151,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         }
       }
     } catch (Error e) {
-      // A loader's Error has already been reported to its flight.
+      // End only this call, because a loader's Error has already been reported to its flight.
       end(new Failed(e));
       throw e;
     } finally {

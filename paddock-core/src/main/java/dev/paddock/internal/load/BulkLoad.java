@@ -68,7 +68,6 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  /** The permits of the loaders that made the bulk read. */
   final List<Permit> callerPermits = LoadStack.permits();
 
   private final CacheParts<K, V> cache;
@@ -295,7 +294,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     for (KeyLoad<K, V> part : parts) {
       KeyLoad<K, V> equal = byKey.putIfAbsent(part.run.key(), part);
       if (equal != null) {
-        // The key format has mapped equal keys to different store keys.
+        // Share one result between equal keys that the key format maps to different store keys.
         var unused = equal.result.whenComplete(part::end);
       }
     }

@@ -108,7 +108,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
    * Returns false if the call should be reported as a hit instead.
    */
   public boolean reportAvoidedLoad(CacheEvents events) {
-    // A ClaimCall's caller reports its own events, because it may still reject the value.
+    // Report nothing for a ClaimCall. Its caller may still reject the value, and reports the event.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
       events.loadAvoided(storeKey, waited);

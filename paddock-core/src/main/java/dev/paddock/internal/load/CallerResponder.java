@@ -110,7 +110,6 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /** Ends the callers' waits, and restarts their calls. */
   void startOver(List<Call<K, V>> calls) {
     for (Call<K, V> call : calls) {
       callers.endWait(call, WaitEnd.ANSWERED);

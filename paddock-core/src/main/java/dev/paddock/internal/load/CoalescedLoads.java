@@ -85,7 +85,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       first = current == null;
       batch = current == null ? new Batch() : current;
       batch.keys.add(storeKey);
-      // The batch is paused, so no user code runs under the lock.
+      // Adding the key under the lock is safe, because a paused batch runs no user code.
       value = batch.load.loadAsync(key, context);
       full = batch.keys.size() >= config.maxBulkSize();
       openBatch = full ? null : batch;
@@ -143,7 +143,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
       timer.cancel();
     }
     if (engine.isClosed()) {
-      // Closing has already failed the batch's callers.
+      // Drop the batch, because closing has already failed its callers.
       batch.load.leave();
     } else {
       batch.load.resume();

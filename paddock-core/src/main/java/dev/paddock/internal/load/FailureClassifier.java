@@ -75,7 +75,7 @@ public final class FailureClassifier {
           overloadRule(
               "reactor.netty.internal.shaded.reactor.pool.PoolAcquirePendingLimitException"),
 
-          // Responses
+          // HTTP and gRPC error responses
           overloadRule("feign.FeignException$GatewayTimeout"),
           overloadRule("feign.FeignException$ServiceUnavailable"),
           overloadRule(REST + "$GatewayTimeout"),
@@ -265,7 +265,7 @@ public final class FailureClassifier {
     try {
       return type == null ? null : type.getMethod(getter).invoke(object);
     } catch (ReflectiveOperationException | LinkageError e) {
-      // A native image may lack the method. No rule that needs it matches then.
+      // Treat the rule as not matching, because a native image may lack the getter.
       return null;
     }
   }

@@ -289,7 +289,7 @@ final class FillLease {
       now = env.nanoTime();
       margin = validUntilNanos - now;
       if (state == State.LOST) {
-        // The store has confirmed the loss, so no time was left.
+        // Report no time left, because the store has confirmed that the lease was lost.
         margin = Math.min(margin, 0);
       }
       state = State.ENDED;

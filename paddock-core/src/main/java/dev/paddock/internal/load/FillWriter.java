@@ -85,8 +85,7 @@ final class FillWriter {
   private void fill(
       FillRequest request, boolean owned, Consumer<@Nullable FillOutcome> then, int retries) {
     StoreKey key = request.key();
-    // Other clients delete an adopted key without revoking its lease, and a retry could restore the
-    // deleted value.
+    // Never retry in an adopted cache, as that could restore a value that another client deleted.
     boolean adopted = cache.config().keyFormat() instanceof RawValues;
     gateway.callIfAvailable(
         cache.config().name(),
@@ -159,7 +158,7 @@ final class FillWriter {
         send,
         (released, error) -> {
           if (error != null && error.mayHaveHappened() && !engine.isClosed()) {
-            // One retry; after that the lease expires by itself.
+            // Retry only once, because the lease expires by itself anyway.
             gateway.call(cache.config().name(), "RELEASE", key, send, (again, failed) -> {});
           }
           done.complete(Boolean.TRUE.equals(released));

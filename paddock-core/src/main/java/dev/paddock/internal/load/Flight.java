@@ -139,7 +139,7 @@ public final class Flight<K, V> {
     serial.execute(
         () -> {
           FillLease held = lease.get();
-          // An acquire in progress may be granted, so it is released as well.
+          // Also release a lease that is still being requested, because it may be granted.
           String holder =
               held != null
                   ? held.owner
@@ -206,7 +206,7 @@ public final class Flight<K, V> {
   // ---------------------------------------------------------------- admission
 
   private void awaitAdmission(LoadGate.Partition limit) {
-    // Through the executor, so that a queue of flights that end immediately does not recurse.
+    // Resume on the executor, so that a queue of flights that end immediately does not recurse.
     admission = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
     if (admission == null) {
       onNotAdmitted();
@@ -266,7 +266,7 @@ public final class Flight<K, V> {
         supervisor.addWaiter(call);
       }
       case BACKING_OFF -> {
-        // The store may have recovered since it failed for earlier callers.
+        // Try the store again unless it failed for this call too, because it may have recovered.
         acquisition.skipStore(call.nextAttempt.hasStoreFailed());
         addLate(call);
         acquire();
@@ -489,7 +489,7 @@ public final class Flight<K, V> {
     List<Call<K, V>> served = state == FlightState.FILLING ? callers.earlyArrivals() : List.of();
     for (Call<K, V> call : finish()) {
       if (loading && load != null && load.blocksThreadOf(call)) {
-        // This caller's thread is running the loader, so it still gets the loader's result.
+        // Keep the caller whose thread is running the loader, so that it still gets the result.
         state = FlightState.ABANDONED;
         callers.addLate(call);
         callers.markAllArrivedEarly();

@@ -30,7 +30,7 @@ enum FlightMode {
 
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
   boolean affectsWaitPolicy() {
-    // A refresh has a value to fall back on, and nobody else waits for a private load.
+    // Ignore refreshes, which still have a value, and private loads, which have no waiters.
     return this != REFRESH && this != PRIVATE;
   }
 }

@@ -156,7 +156,7 @@ final class Hedging<K, V> {
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
       LoadStatus noted = LoadStatus.decode(reply.note());
-      // The wait for a commit counts towards the load's time.
+      // Keep the load's original start time while it waits for its transaction to commit.
       if (before != null && same && noted.phase() == Phase.COMMITTING) {
         since = before.sinceNanos;
       }
@@ -418,7 +418,7 @@ final class Hedging<K, V> {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
-    // A load that ended after its hedge may have been blocked by it, so its time is ignored.
+    // Ignore the duration of a load that a second load overtook, and may have blocked.
     if (nestedLoads == 0 && (first || (outcome == null && !overdue))) {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),

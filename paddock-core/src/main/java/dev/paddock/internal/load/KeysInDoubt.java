@@ -48,7 +48,7 @@ public final class KeysInDoubt {
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {
       deletes.put(key, engine.env().nanoTime());
       if (anyDeleteNoticed.compareAndSet(false, true)) {
-        // Only INFO, because a clear during a load or an eviction by Redis looks the same.
+        // Log only at INFO, as a clear during a load or a Redis eviction also looks like a delete.
         LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + unseenDeleteMessage());
       }
     }

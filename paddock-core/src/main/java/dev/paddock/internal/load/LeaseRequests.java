@@ -190,11 +190,11 @@ final class LeaseRequests<K, V> {
    */
   long takeOutcomeDelta(AcquireReply reply) {
     long before = outcomeCounter;
-    // This request may have overtaken the release of this process's own failed load. Take no
-    // baseline then, or that failure would be counted twice.
+    // Do not start counting while this process is still reporting its own failed load to the store,
+    // or that failure would be counted twice.
     boolean overtook = before < 0 && table.writer.isReportingOutcome(key);
     outcomeCounter = isHeld(reply) && !overtook ? reply.tally() : -1;
-    // The counter can shrink, because older Paddock versions reset it when they take the lease.
+    // Clamp at 0, because older Paddock versions reset the counter when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));
     releasesSeen = grown > 0 ? -1 : releasesSeen;
@@ -202,7 +202,7 @@ final class LeaseRequests<K, V> {
   }
 
   void recordHolder(AcquireReply reply) {
-    // If the holder changes before its lease expires, and not by a hedge, it released the lease.
+    // Count a release if the holder changed before its lease expired, unless a hedge took over.
     if (reply.epoch() == holderEpoch
         && reply.seq() > holderSeq
         && holderLeftNanos() > 0
@@ -262,7 +262,7 @@ final class LeaseRequests<K, V> {
       events.unstorable(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }
-    // Adaptive waiting has its own limit, WaitPolicy.MAX_AWAITED_LOADS.
+    // Skip this limit under adaptive waiting, which uses WaitPolicy.MAX_AWAITED_LOADS instead.
     return releasesSeen >= MAX_RELEASES_PER_WAIT && !table.waitPolicy.isAdaptive()
         ? "two loads in other processes stored nothing"
         : null;

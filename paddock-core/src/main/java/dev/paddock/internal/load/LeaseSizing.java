@@ -76,7 +76,7 @@ final class LeaseSizing {
     if (!adaptive) {
       return;
     }
-    // Always rounded up, so that an equally long load ends before its first renewal.
+    // Round up, so that an equally slow load ends before its lease is first renewed.
     long millis = nanos / 1_000_000L + 1;
     lock.lock();
     try {
@@ -98,7 +98,7 @@ final class LeaseSizing {
     lock.lock();
     try {
       sampledLeases++;
-      // Renewing an adaptive lease is normal, so only fixed leases count.
+      // Count renewals only for fixed-length leases, because renewing an adaptive lease is normal.
       renewedLeases += renewals > 0 && !adaptive ? 1 : 0;
       expiredLeases += ranOut ? 1 : 0;
       if (sampledLeases < SAMPLE_SIZE) {

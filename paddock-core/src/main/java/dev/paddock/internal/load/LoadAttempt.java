@@ -308,7 +308,7 @@ final class LoadAttempt<K, V> {
             && isCurrent());
   }
 
-  /** Returns whether tag invalidations allow callers that arrived during the load to share it. */
+  /** Returns whether callers that joined mid-load may use it; see {@code EntryPolicy.mayShare}. */
   boolean mayShare(@Nullable FillRequest fill) {
     return fill == null
         ? cache.policy().mayShare(markers, tags(), startMillis)

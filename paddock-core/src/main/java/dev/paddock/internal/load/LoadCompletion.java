@@ -112,13 +112,12 @@ final class LoadCompletion<K, V> {
       load.keepForOutage();
     }
     parts.hedging().onLoaded(load, outcome);
-    // REFUSED (out of memory) also rules out an invalidation of an adopted key, because the store
-    // checks the lease first.
+    // For an adopted key, accept REFUSED (out of memory) as proof that it was not invalidated,
+    // because the store checks the lease first.
     boolean proven =
         FillWriter.provesNotInvalidated(outcome)
             || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
-    // Another client may have deleted the key unnoticed during an unconfirmed load, so callers that
-    // joined after it began must ask the store again.
+    // Make callers that joined mid-load read again if another client may have deleted the key.
     boolean confirmed = request.receipt() != FillRequest.Receipt.UNCONFIRMED;
     answerCallers(proven && confirmed && load.mayShare(request));
     load.settled.complete(outcome);
@@ -190,8 +189,8 @@ final class LoadCompletion<K, V> {
   void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
-    // RefreshSchedule backs off early refreshes, because a backoff in the store could outlast the
-    // value and fail later misses. One caller's denied access must not fail others.
+    // Skip the failure backoff for an early refresh, where it could outlast the value and fail
+    // later misses (RefreshSchedule backs off instead), and for one caller's denied access.
     Duration coolDown =
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
             ? Duration.ZERO
@@ -200,7 +199,7 @@ final class LoadCompletion<K, V> {
     Duration retryAfter =
         lease.isPresent() || load.storeCondition.isOutage() ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
-    // A configured failure backoff replaces the WaitPolicy's handling of failures.
+    // Let the WaitPolicy handle the failure only if no failure backoff applies.
     UnstoredOutcome ending =
         coolDown.isZero()
                 && mode.affectsWaitPolicy()

@@ -83,7 +83,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     if (permits != null && !permits.tryTakePermit(loader)) {
       giveUp();
     } else if (loader instanceof BulkLoad) {
-      // This only adds the key to a batch, which restores the caller's thread-local state itself.
+      // Skip restoring the caller's thread-locals, because the batch does that when it runs.
       load();
     } else {
       context.run(

@@ -7,7 +7,6 @@ package dev.paddock.internal.load;
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.internal.Wording;
-import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.load.RecentUnstoredLoads.FailureTypes;
 import java.lang.reflect.Method;
@@ -111,7 +110,7 @@ public final class LoadWarnings {
 
   void warnMaxWaitExceeded(Call<?, ?> call) {
     Duration maxWait = call.options.maxWait();
-    // Zero asks for an immediate failure, and a load that exceeds maxLoadTime has its own warning.
+    // Do not warn if maxWait is 0 (fail fast), or reaches maxLoadTime, which has its own warning.
     if (!maxWait.isZero() && maxWait.compareTo(cache.config().maxLoadTime()) < 0) {
       warn(
           call,
@@ -178,7 +177,6 @@ public final class LoadWarnings {
     }
   }
 
-  /** Names a {@link Claimant#method} in a warning. */
   public static String nameOf(Object method) {
     if (method instanceof Class<?> loader) {
       return "a loader in " + loader.getNestHost().getSimpleName();

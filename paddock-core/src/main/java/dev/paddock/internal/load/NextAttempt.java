@@ -93,7 +93,7 @@ public final class NextAttempt {
   void leaveLoad() {
     missExpected = true;
     forceIfRefresh();
-    // If the store has recovered, the call can wait for another process's load.
+    // Use the store again if it has recovered, so that the call can share another process's load.
     inProcess = inProcess && !storeIsBack.getAsBoolean();
     storeFailed = inProcess;
   }

@@ -33,7 +33,7 @@ final class QueuedBypass<K, V> {
       return false;
     }
     Call<K, V> call = parts.callers().all().get(0);
-    // A caller that holds a lock may have changed the row.
+    // Let a caller that holds a lock run its own load, because it may have changed the row.
     if (!hasValue.getAsBoolean() || call.refresh || call.claimant().holdsLock().getAsBoolean()) {
       return false;
     }

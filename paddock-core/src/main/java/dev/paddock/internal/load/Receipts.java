@@ -91,7 +91,7 @@ final class Receipts {
   }
 
   private long lifetimeMillis(long ttlMillis) {
-    // If every load is confirmed, a receipt only has to last until the waiters have asked again.
+    // With ConfirmLoads.ALWAYS, keep the receipt only until the waiters have polled again.
     long longest =
         confirmLoads == ConfirmLoads.ALWAYS
             ? 2 * (HolderWatch.MAX_POLL_NANOS / 1_000_000L + engine.gateway().timeoutMillis())

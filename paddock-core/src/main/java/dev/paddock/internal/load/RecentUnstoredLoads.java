@@ -189,8 +189,7 @@ public final class RecentUnstoredLoads {
     return update(
             call.storeKey,
             key ->
-                // The failure may be a pool timeout, which does not apply to a caller that has a
-                // connection.
+                // Do not pass a possible pool timeout to a caller that already has a connection.
                 Optional.ofNullable(key.failure)
                     .filter(any -> key.failedCaller.holdsConnection() || !caller.holdsConnection())
                     .filter(any -> Objects.equals(key.failedCaller.method(), caller.method()))
@@ -220,7 +219,7 @@ public final class RecentUnstoredLoads {
       KeyHistory key = keys.get(storeKey);
       if (key == null) {
         key = new KeyHistory();
-        // Far in the past, so that the first failure does not count as a repeated one.
+        // Start far in the past, so that the first failure does not count as a repeated one.
         key.bypassUntilNanos = now - WaitPolicy.NEVER / 2;
         keys.put(storeKey, key);
       } else if (key.timeouts > 0 && key.idleExpiryNanos - now < 0) {

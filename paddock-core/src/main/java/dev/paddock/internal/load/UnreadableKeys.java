@@ -48,7 +48,7 @@ public final class UnreadableKeys {
 
       @Override
       public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
-        // Bypassing loads overlap, so most of their values are not stored.
+        // Count a load that skipped waiting even if unstored, as most overlapping loads are.
         if (stored || (bypassed && loaded)) {
           onReplaced(key, loadNanos);
         }

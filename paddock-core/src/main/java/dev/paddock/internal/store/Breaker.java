@@ -219,7 +219,7 @@ final class Breaker {
           .read(key)
           .whenComplete(
               (reply, error) -> {
-                // Even a late reply shows that the shard is responding again.
+                // Accept a late reply too, because it shows that the shard is responding again.
                 boolean inTime = probe.finish();
                 if (error == null) {
                   // Close the circuit even if another server replied, because the key has then

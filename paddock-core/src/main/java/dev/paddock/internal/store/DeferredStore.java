@@ -183,7 +183,7 @@ public final class DeferredStore implements FillStore {
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
     FillStore store = openedStore();
-    // The subscriber sees a failed subscription, and retries later.
+    // Until the store is open, return a failed subscription, which the subscriber retries.
     return store == null ? NoOpSubscription.INSTANCE : store.watch(space, listener);
   }
 

@@ -82,7 +82,7 @@ public final class DroppedKeys {
       }
       return true;
     }
-    // Ages are compared because the store's clock may have been unknown at the drop.
+    // Compare ages, as the store's clock may have been unknown when the invalidation was dropped.
     long dropAge = (now() - droppedAt) / 1_000_000L;
     long entryAge = gateway.store().nowMillis(key) - entry.loadStartMillis();
     return entryAge >= dropAge - dropAge / DRIFT_DIVISOR - marginMillis;

@@ -197,7 +197,7 @@ public final class Gateway {
     } catch (RuntimeException e) {
       return key -> CompletableFuture.failedFuture(e);
     }
-    // A key is missing here if it had to wait for its circuit breaker or for a replay.
+    // Read a key separately if an open circuit or a queued invalidation kept it out of the batch.
     return key -> Objects.requireNonNullElseGet(replies.get(key), () -> store.read(key));
   }
 
@@ -295,8 +295,7 @@ public final class Gateway {
       if (extraTimeouts == 0 || silent == Long.MAX_VALUE) {
         return silent;
       }
-      // The extra time starts when the command is sent, so that it does not add to any extra time
-      // that the store allows.
+      // Count the extra timeouts from sending, so that they overlap any extra time of the store's.
       long allowance = extraTimeouts * timeoutMillis * 1_000_000L;
       return Math.min(silent, env.nanoTime() - sentNanos - allowance);
     }

@@ -31,7 +31,7 @@ public final class PendingInvalidations {
   public PendingInvalidations(EngineContext engine, CacheConfiguration<?, ?> config, byte[] space) {
     this.gateway = engine.gateway();
     this.space = space;
-    // Tags are retried apart from keys, because a full store or an ACL may refuse only one kind.
+    // Retry tags and keys separately, because a full store or an ACL may refuse only one kind.
     this.queue =
         new ReplayQueue<>(
             engine.env(),

@@ -57,7 +57,7 @@ final class StoreHealth {
     if (stored) {
       problems.resolve(cache, Kind.STORE_FULL, shard);
     }
-    // When an outage ends, also forget the writes that were rejected as it began.
+    // Clear WRITES_REJECTED when an outage ends too, because its onset can cause that problem.
     if (problems.resolve(cache, Kind.STORE_UNAVAILABLE, shard) || stored) {
       problems.resolve(cache, Kind.WRITES_REJECTED, shard);
     }
