@@ -9,6 +9,7 @@ import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.fixture.Instance;
@@ -179,6 +180,25 @@ final class OutboxLateValuesIT {
                 callback.run();
               }
             });
+  }
+
+  @Test
+  void interruptedPut_whichCannotBeChecked_isEvicted() throws SQLException {
+    Instance app = start("native");
+    app.cache("prices").put("1", "first");
+    assertThat(cached(app, "1")).isEqualTo("first");
+
+    redis.pause();
+    Thread.currentThread().interrupt();
+    try {
+      assertThatThrownBy(() -> app.cache("prices").put("1", "unchecked"))
+          .isInstanceOf(PaddockInterruptedException.class);
+    } finally {
+      Thread.interrupted();
+      redis.resume();
+    }
+
+    eventually(() -> cached(app, "1") == null);
   }
 
   @Tag("ci")

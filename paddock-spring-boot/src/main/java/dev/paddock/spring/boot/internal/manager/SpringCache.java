@@ -507,12 +507,20 @@ public final class SpringCache implements Cache, NativeCaching {
       // The new value cannot be stored or may be outdated, but the previous one must still be
       // removed.
       cache.invalidate(bound);
-    } else {
+      return;
+    }
+    try {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
+    } catch (PaddockInterruptedException e) {
       if (check != null) {
-        // A put that threw needs no such check, because the engine then invalidates the key.
-        check.afterPut(() -> invalidateInBackground(bound));
+        // Evict, because the write goes on unchecked. After a store failure, the engine evicts.
+        invalidateInBackground(bound);
       }
+      throw e;
+    }
+    if (check != null) {
+      // Check again, because a commit during the put may have outdated the value.
+      check.afterPut(() -> invalidateInBackground(bound));
     }
   }
 
