@@ -13,7 +13,7 @@ import java.util.Map;
 
 /** The meters of features that only Paddock's own caches have, such as tags and stale values. */
 final class OwnCacheMeters {
-  private static final String[] OPERATIONS = {
+  private static final String[] STORE_OPERATIONS = {
     "mget", "expire", "raise", "keep_marker", "read_marker", "read_tag_log"
   };
 
@@ -56,12 +56,12 @@ final class OwnCacheMeters {
     invalidatedSoft = meters.counter(invalidation, aboutInvalidation, "kind", "soft");
     invalidatedTag = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
     cacheClears = meters.counter(invalidation, aboutInvalidation, "kind", "all");
-    failures = CacheMeters.registerFailureCounters(meters, "failed", OPERATIONS);
-    unknownOutcomes = CacheMeters.registerFailureCounters(meters, "unknown", OPERATIONS);
+    failures = CacheMeters.registerFailureCounters(meters, "failed", STORE_OPERATIONS);
+    unknownOutcomes = CacheMeters.registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
   }
 
   static boolean coversOperation(CacheEvent.StoreFailed failed) {
-    return Arrays.stream(OPERATIONS).anyMatch(failed.operation()::equalsIgnoreCase);
+    return Arrays.stream(STORE_OPERATIONS).anyMatch(failed.operation()::equalsIgnoreCase);
   }
 
   void count(CacheEvent event) {
