@@ -24,7 +24,7 @@ final class Arguments {
     try {
       commandLine = Files.readAllBytes(COMMAND_LINE);
     } catch (IOException e) {
-      // Without /proc, only the JVM's own replacement characters can be detected.
+      // Without /proc, fall back to checking the arguments for Unicode replacement characters.
       commandLine = new byte[0];
     }
     return wereDecodedCorrectly(args, System.getProperty("sun.jnu.encoding", ""), commandLine);

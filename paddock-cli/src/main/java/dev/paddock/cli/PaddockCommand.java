@@ -52,7 +52,7 @@ public final class PaddockCommand implements Runnable {
 
   public static void main(String[] args) {
     if (System.getProperty(NETTY_NO_UNSAFE_PROPERTY) == null) {
-      // Must be set before Netty loads. Java 24 and later warn about its use of Unsafe.
+      // Disable Netty's use of Unsafe before Netty loads, because Java 24 and later warn about it.
       System.setProperty(NETTY_NO_UNSAFE_PROPERTY, "true");
     }
     if (!Arguments.wereDecodedCorrectly(args)) {
@@ -61,7 +61,8 @@ public final class PaddockCommand implements Runnable {
               + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");
       System.exit(ExitCodes.USAGE);
     }
-    // The commands report store failures themselves, and the demo and soak cause them on purpose.
+    // Hide the library's problem logs, because the commands report store failures themselves, and
+    // the demo and the soak test cause them on purpose.
     ENGINE_LOG.setFilter(line -> !String.valueOf(line.getSourceClassName()).endsWith(".Problems"));
     System.exit(commandLine().execute(args));
   }
@@ -70,7 +71,7 @@ public final class PaddockCommand implements Runnable {
     return new CommandLine(new PaddockCommand())
         .setUsageHelpAutoWidth(false)
         .setUsageHelpWidth(100)
-        // Keys and names may begin with an @.
+        // Do not treat @name as an argument file, because keys and names may begin with @.
         .setExpandAtFiles(false)
         .setExecutionExceptionHandler(PaddockCommand::handleInternalError)
         .setParameterExceptionHandler(PaddockCommand::handleUsageError);

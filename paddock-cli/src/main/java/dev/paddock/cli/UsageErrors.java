@@ -25,8 +25,7 @@ final class UsageErrors {
       if (arg.contains("@") || arg.startsWith("--ask-password=")) {
         String value = arg.replaceFirst("^--[a-z-]+=", "");
         text = redact(text, value);
-        // Redact each element too, because picocli's error for a list option quotes only the bad
-        // one.
+        // Also redact each list element, because picocli's error quotes only the invalid one.
         for (String part : value.split(",", -1)) {
           text = redact(text, part);
         }

@@ -80,7 +80,7 @@ final class PaddockCommandTest {
     assertThat(execute("demo", option, value)).isEqualTo(2);
     assertThat(err.toString()).contains(range + ", such as " + millis + " or " + seconds + ", is");
     for (String example : List.of(millis, seconds)) {
-      // Refused for the name that comes after it, so not for the example.
+      // Expect an error only for --only, which shows that the example was accepted.
       err.getBuffer().setLength(0);
       assertThat(execute("demo", option, example, "--only=none")).isEqualTo(2);
       assertThat(err.toString()).startsWith("--only:");

@@ -117,7 +117,7 @@ final class Advice {
     if (mode != Mode.NATIVE) {
       return 1 - missProbability(beta);
     }
-    // At most, every request that arrives during the first refresh triggers another.
+    // Cap the estimate at the number of requests that arrive during the first refresh.
     return Math.min(loadsUnprotected(), Math.exp(workload.p50() / (clampedLoadSeconds() * beta)));
   }
 
@@ -128,8 +128,8 @@ final class Advice {
     }
     double scale = clampedLoadSeconds() * beta;
     double many = workload.rate() * scale;
-    // The XFetch paper's formula assumes many requests per load. Adding the exponential integral
-    // makes it exact.
+    // Add the exponential integral, because the XFetch paper's formula alone is accurate only with
+    // many requests per load.
     return scale * (Math.log(many) + EULER_GAMMA + exponentialIntegral(many));
   }
 

@@ -42,7 +42,7 @@ record Sample(String name, Map<String, String> labels, double value) {
       if (label.group(2) != null) {
         labels.put(unquote(label.group(1)), unquote(label.group(2)));
       } else if (name == null) {
-        // A metric name that contains dots appears quoted inside the braces.
+        // Treat a label without a value as the metric's name. Names with dots are written that way.
         name = unquote(label.group(1)).replace('.', '_');
       } else {
         throw malformed();

@@ -285,7 +285,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     CacheScanner keys = inspector.scanner(options.prefix(), cache);
     CacheScanner.Sample sample =
         keys.sample(null, scanKeys == null ? DEFAULT_SCAN_KEYS : scanKeys, terminal);
-    // A partial scan cannot rule out that one of Paddock's own caches has the same name.
+    // Require a complete scan, as a partial one could miss values in Paddock's own format.
     if (sample.hasOnlySpringValues() && sample.complete()) {
       return reportSpringCache(terminal, sample);
     }

@@ -200,7 +200,7 @@ final class CacheScanner {
     for (int i = 0; i + cacheNameWithColon.length <= key.length; i++) {
       if (startsWith(key, i, cacheNameWithColon)) {
         String before = new String(key, 0, i, UTF_8);
-        // After a letter or digit, the match is just the end of another cache's name.
+        // Reject a match that follows a letter or digit, as it is the end of another cache's name.
         boolean whole = i == 0 || !Character.isLetterOrDigit(before.charAt(before.length() - 1));
         return whole && !before.equals(prefix) ? before : null;
       }
@@ -280,8 +280,8 @@ final class CacheScanner {
       for (StatefulRedisConnection<byte[], byte[]> master : masters.all()) {
         long began = RawCommands.timeMicros(master) / 1_000;
         complete &= delete(master, limit, Long.MAX_VALUE, counts, terminal);
-        // The first scan misses a load that finishes between the cursor passing its value's key and
-        // reaching its lease's key. A second scan finds the values of such loads.
+        // Scan again for values that loads stored during the first scan, after the cursor had
+        // passed the value's key but before it reached the lease's key.
         complete &= delete(master, limit, began, counts, terminal);
       }
     } catch (PaddockException | RedisException e) {

@@ -145,7 +145,7 @@ final class CacheWatchCommand implements Callable<Integer> {
         try {
           ValueView next = watched == null ? null : inspector.inspect(namespace, watched);
           if (next == null) {
-            // An unreachable server also sends no notifications, so check that it responds.
+            // Check that Redis responds, because an outage would otherwise look like an idle cache.
             inspector.checkReachable(namespace);
           }
           if (unreachable) {

@@ -112,7 +112,6 @@ record ValueView(
     return List.copyOf(names);
   }
 
-  /** Describes the value's state in one line. */
   String summary() {
     StoredEntry entry = entry();
     if (entry == null) {
@@ -131,7 +130,7 @@ record ValueView(
         state() == State.FRESH
             ? "fresh for another " + formatMillis(soft - nowMillis)
             : "stale for " + formatMillis(nowMillis - soft);
-    // Only caches with tagLag store tags and check invalidation timestamps.
+    // Add a caveat if the entry has no tags: only caches with tagLag honor these invalidations.
     String caveat =
         entry.tags().isEmpty() ? " if the cache uses tagLag; otherwise it is still served" : "";
     return what
@@ -150,7 +149,6 @@ record ValueView(
     return "a lost marker of " + (tag.isEmpty() ? "the cache" : "its tag " + tag);
   }
 
-  /** Describes the fill lease in one line. */
   String leaseSummary() {
     if (leaseIsForeign) {
       return "something else is stored in place of the lease record; the next load replaces it";

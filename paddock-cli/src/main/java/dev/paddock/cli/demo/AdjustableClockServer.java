@@ -27,7 +27,7 @@ record AdjustableClockServer(RedisServerProcess server, ServerClocks clocks, Pat
       Path folder = Files.createTempDirectory("paddock-clock-");
       ServerClocks clocks = ServerClocks.in(folder);
       List<String> command = new ArrayList<>(clocks.command());
-      // The bundled server is statically linked, so its clock cannot be overridden.
+      // Use the installed Redis. The bundled one is statically linked, so its clock can't be faked.
       command.add(RedisServerProcess.installed().toString());
       return new AdjustableClockServer(RedisServerProcess.start(command), clocks, folder);
     } catch (IOException e) {

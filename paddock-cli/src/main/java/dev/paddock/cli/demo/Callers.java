@@ -68,7 +68,6 @@ final class Callers {
         readAtFixedRate(caller, round.fixedRate());
       }
     } catch (InterruptedException e) {
-      // The worker is shutting down.
       Thread.currentThread().interrupt();
     } finally {
       if (activeCallers.decrementAndGet() == 0) {

@@ -213,7 +213,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
     Round.Result result = round.await();
     List<WorkerMessage.ReadResult> readResults = new ArrayList<>(result.readResults());
     if (strategy == Strategy.PADDOCK_STALE && fault == Fault.KILL) {
-      // Callers get the stale value, and none can refresh it until the dead holder's lease expires.
+      // Wait for the killed holder's lease to expire, since no caller can refresh until then.
       pause(settings.leaseMillis() + EXPIRY_DETECTION_MILLIS);
     }
     if (!isLockOnly() && (fault == Fault.INVALIDATE || fault == Fault.KILL)) {
@@ -241,7 +241,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
         readResults,
         isLockOnly() ? 0 : old,
         commands,
-        // A stall does not excuse the failure of a hand-written recipe.
+        // Report process stalls only for Paddock, as they do not excuse a hand-written recipe.
         strategy.isPaddock() ? result.longestStallMillis() : 0,
         isLockOnly()
             ? Verdicts.customLock(loads)

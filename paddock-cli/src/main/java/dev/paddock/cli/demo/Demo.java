@@ -274,7 +274,7 @@ final class Demo implements AutoCloseable {
           new ExperimentContext(
               settings, pool, journal, redis.commands(), servers, prefix, commandCounter, suffix));
     } catch (DemoException | RedisException e) {
-      // Lettuce turns an interrupt into an exception of its own.
+      // Check for an interrupt first, because Lettuce reports it as a RedisException.
       if (Thread.interrupted() || Shutdown.isImminent()) {
         throw new InterruptedException("the demo is shutting down");
       }
@@ -325,7 +325,6 @@ final class Demo implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
-      // Shutdown has begun, so the hook can no longer be removed.
       return;
     }
   }

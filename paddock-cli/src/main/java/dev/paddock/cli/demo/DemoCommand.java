@@ -322,7 +322,7 @@ public final class DemoCommand implements Callable<Integer> {
         return value;
       }
     } catch (NumberFormatException e) {
-      // Reported below, like a number that is out of range.
+      // Fall through to the usage error below.
     }
     throw usageError(
         option + ": must be a whole number from " + min + " to " + max + ", is \"" + text + "\"");

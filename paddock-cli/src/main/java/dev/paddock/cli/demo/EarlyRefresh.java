@@ -60,7 +60,7 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
     context.startCountingCommands();
     context.put(strategy(), spec);
     Round.Result result = context.readAtFixedRate(strategy(), spec, 1000, DURATION_SECONDS).await();
-    // A refresh can outlast the read that started it.
+    // Wait for all refreshes, which can outlast the reads that started them.
     context.awaitFills(spec, context.loads(spec).size());
     List<Load> loads = context.loads(spec);
     return RunResult.of(

@@ -66,7 +66,7 @@ final class FailingSource implements Experiment {
     context.awaitLoadEnd(warm, context.loads(warm).get(FAILED_LOADS - 1).version());
     context.useNormalLoads();
     awaitCoolDown();
-    // The first caller still gets the stale value, and triggers the refresh.
+    // Read once to trigger the refresh. This read still gets the stale value.
     context.readOnce(Strategy.PADDOCK_STALE, warm).await();
     context.awaitFills(warm, 1);
     Round.Result fresh = context.readOnce(Strategy.PADDOCK_STALE, warm).await();

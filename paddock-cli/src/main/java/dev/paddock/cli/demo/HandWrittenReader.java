@@ -92,7 +92,6 @@ abstract class HandWrittenReader implements CacheReader {
   }
 
   static void sleepWithJitter(long millis) throws InterruptedException {
-    // Add jitter so that the waiting callers do not all poll at the same moment.
     TimeUnit.MICROSECONDS.sleep(
         ThreadLocalRandom.current().nextLong(millis * 500, millis * 1500 + 1));
   }
@@ -151,7 +150,7 @@ abstract class HandWrittenReader implements CacheReader {
         return other.get();
       }
       try {
-        // Another load may have finished since the read above.
+        // Read again, because another load may have finished since the first read.
         value = readCached(spec);
         if (value == null) {
           database.addToTimeline(spec, MISS_EVENT, null);
@@ -195,7 +194,7 @@ abstract class HandWrittenReader implements CacheReader {
         }
         if (tryLock(spec, token)) {
           try {
-            // The previous holder may have stored a value since the read above.
+            // Read again, because the previous lock holder may have just stored a value.
             value = readCached(spec);
             if (value == null) {
               database.addToTimeline(spec, MISS_EVENT, null);
@@ -272,7 +271,7 @@ abstract class HandWrittenReader implements CacheReader {
         if (redis.setnx(lockKey(spec), "held")) {
           database.addToTimeline(spec, LOCK_TAKEN_EVENT, "no TTL");
           messages.accept(new WorkerMessage.LockedWithoutTtl(spec.name()));
-          // The coordinator kills this process now.
+          // Wait here for the coordinator to kill this process, before the lock gets its TTL.
           while (deadline.hasTimeLeft()) {
             sleepWithJitter(POLL_MILLIS);
           }

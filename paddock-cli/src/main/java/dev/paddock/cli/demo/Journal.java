@@ -94,8 +94,7 @@ final class Journal {
       watcher.accept(new Entry(process, message));
     }
     if (message instanceof WorkerMessage.TimelineEvent) {
-      // Timeline events are too frequent to keep, because waiters search the whole journal after
-      // each entry.
+      // Do not store the frequent timeline events: each new entry makes waiters rescan the journal.
       return;
     }
     lock.lock();

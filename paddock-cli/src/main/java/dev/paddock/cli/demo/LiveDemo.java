@@ -81,7 +81,7 @@ public final class LiveDemo implements AutoCloseable {
     setListener(listener);
     try {
       Demo opened = open(plan, settings);
-      // Redis clients may swallow an interrupt while they start or shut down.
+      // Check the stop flag too: Redis clients may swallow an interrupt while they start or stop.
       if (Thread.interrupted() || stopped.getAsBoolean()) {
         throw new InterruptedException("stopped");
       }
@@ -92,7 +92,7 @@ public final class LiveDemo implements AutoCloseable {
         | RedisException
         | DemoException
         | IOException e) {
-      // Clients turn an interrupt into exceptions of their own.
+      // Check for an interrupt, which Redis clients report through their own exceptions.
       boolean interrupted = Thread.interrupted();
       close();
       if (interrupted) {

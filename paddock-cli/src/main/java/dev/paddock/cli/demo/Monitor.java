@@ -47,7 +47,7 @@ final class Monitor implements AutoCloseable {
     client =
         RedisClient.create(
             shared.resources, RedisURI.builder(uri).withTimeout(CONNECT_TIMEOUT).build());
-    // After a silent reconnect, the connection would no longer be monitoring.
+    // Disable reconnects, because a new connection would silently stop monitoring.
     client.setOptions(ClientOptions.builder().autoReconnect(false).build());
     try {
       markerConnection = client.connect().sync();
@@ -112,7 +112,7 @@ final class Monitor implements AutoCloseable {
     public void afterChannelInitialized(Channel channel) {
       OutputHandler handler = pendingHandler;
       if (handler != null) {
-        // At this point in the pipeline, TLS data is already decrypted.
+        // Insert the handler just before Lettuce's own, where TLS data is already decrypted.
         String under = channel.pipeline().context(CommandHandler.class).name();
         channel.pipeline().addBefore(under, "tap", handler);
       }

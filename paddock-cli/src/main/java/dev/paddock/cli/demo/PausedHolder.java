@@ -70,7 +70,7 @@ final class PausedHolder implements Experiment {
     round.awaitReadsStarted();
     WorkerProcess holder = context.worker(paused.process());
     holder.pause();
-    // The second load can start only after the paused holder's lease has expired.
+    // Wait for the second load, which starts once the paused holder's lease has expired.
     Load newer = context.awaitLoadStart(spec, 2);
     String lateFill;
     if (newerFirst) {

@@ -110,7 +110,7 @@ final class RedisConnection implements AutoCloseable {
     try {
       return commands.info("server");
     } catch (RedisCommandExecutionException e) {
-      // INFO is denied. Paddock works without it, so the demo should too.
+      // Continue if INFO is denied, because Paddock works without it.
       return "";
     }
   }

@@ -84,7 +84,6 @@ final class StallMeter {
       probeCache.lookup(probeKey);
       return true;
     } catch (StoreException e) {
-      // The next probe follows shortly.
       return false;
     }
   }

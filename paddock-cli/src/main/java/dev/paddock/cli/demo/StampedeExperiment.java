@@ -70,7 +70,7 @@ final class StampedeExperiment implements Experiment {
     Round round = context.readOnce(strategy, spec);
     Round.Result result = round.await();
     if (stale) {
-      // No caller waits for the background refresh, but it must be counted.
+      // Wait for the background refresh so that it is counted, since no caller waits for it.
       context.awaitFills(spec, 1);
     }
     @Nullable Long commands = context.commandCount();

@@ -6,7 +6,6 @@ package dev.paddock.cli.demo;
 
 /** The read strategies that the demo compares. */
 enum Strategy {
-  /** Cache-aside without any protection. */
   UNPROTECTED,
   /** One load at a time in each process. */
   IN_PROCESS,
@@ -32,7 +31,6 @@ enum Strategy {
   PADDOCK_SHORT_TTL,
   /** Paddock; values would expire within seconds, but are refreshed early. */
   PADDOCK_EARLY_REFRESH,
-  /** Paddock's {@code CacheAside}. */
   PADDOCK_ASIDE,
   /** Paddock; every read is of a new key, under {@code maxConcurrentLoads}. */
   PADDOCK_PROCESS_LIMIT,

@@ -105,7 +105,7 @@ final class TwoHolders implements Experiment {
   }
 
   private static LeaseLock newLeaseLock(RedisServerProcess server) {
-    // The server is local, so a slow connection only means that the machine is busy.
+    // Use a long connect timeout, since a local server is slow only when the machine is busy.
     return LeaseLock.newBuilder().store(server.uri()).connectTimeout(CONNECT_TIMEOUT).build();
   }
 

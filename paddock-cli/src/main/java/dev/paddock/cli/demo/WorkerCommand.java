@@ -107,11 +107,11 @@ public final class WorkerCommand implements Callable<Integer> {
   }
 
   private void onEvent(PrintStream output, CacheEvent event, boolean watched) {
-    // Reporting the leases and fills of thousands of keys would slow the loads being measured.
+    // Skip cold-start caches: reporting events for thousands of keys would slow the measured loads.
     if (coldStartCaches.contains(event.cache())) {
       return;
     }
-    // The stall meter's probes and the seeding of the cache are not part of the experiment.
+    // Omit stall probes and cache seeding, which are not part of the experiment.
     if (watched
         && !event.cache().equals(StallMeter.CACHE_NAME)
         && !event.cache().equals(cacheBeingSeeded.get())) {
@@ -136,7 +136,6 @@ public final class WorkerCommand implements Callable<Integer> {
     return counts;
   }
 
-  /** Executes the coordinator's instructions. */
   private final class Worker {
     private final PrintStream output;
     private final SimulatedDatabase database;

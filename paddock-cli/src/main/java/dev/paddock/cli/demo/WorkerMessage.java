@@ -82,7 +82,6 @@ sealed interface WorkerMessage {
   /** The reply to {@link Instruction.Seed} and {@link Instruction.Put}. */
   record Seeded(String cacheName, long version) implements WorkerMessage {}
 
-  /** The reply to {@link Instruction.Invalidate}. */
   record Invalidated(String cacheName, long beganMicros, long returnedMicros)
       implements WorkerMessage {}
 

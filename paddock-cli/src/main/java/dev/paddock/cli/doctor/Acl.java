@@ -49,7 +49,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
             .distinct()
             .sorted(Comparator.comparingInt(rule -> "~&+".indexOf(rule.charAt(0))))
             .toList();
-    // Redis rejects further key patterns after ~*.
+    // If ~* is present, omit the other key patterns, because Redis rejects any that follow it.
     boolean allKeys = rules.contains("~*");
     return rules.stream()
         .filter(rule -> !allKeys || !rule.startsWith("~") || rule.equals("~*"))

@@ -49,7 +49,7 @@ final class CacheTrial {
   static void run(Trial trial, Doctor.Settings settings, String prefix)
       throws InterruptedException {
     CompletableFuture<FillStore> opened = new CompletableFuture<>();
-    // A cache hides store failures from its callers; only events reveal them.
+    // Collect store failures from events, because a cache hides them from its callers.
     Queue<String> failures = new ConcurrentLinkedQueue<>();
     try (Paddock paddock =
         Paddock.newBuilder()
@@ -97,7 +97,7 @@ final class CacheTrial {
   private void invalidateTag() throws ExecutionException, InterruptedException, TimeoutException {
     BarrierRequest request =
         new BarrierRequest(BarrierRequest.keyOf(namespace, id), namespace, id, 0, 1);
-    // With tags, every load needs write access to the key that records when the cache was cleared.
+    // Also test writing the key that records the last clear, which every load with tags needs.
     trial.await(
         Objects.requireNonNull(store.markers())
             .keep(new BarrierRequest(BarrierRequest.keyOf(namespace, null), namespace, "a", 0, 1)));

@@ -297,8 +297,7 @@ final class Discovery {
           state.get("cluster_size"));
     }
     for (RedisClusterNode node : nodes) {
-      // The URI is null if the node has not met another node yet, or the cluster has lost its
-      // address.
+      // The URI is null if the node has not joined the cluster yet, or its address was lost.
       RedisURI uri = node.getUri();
       boolean myself = node.is(RedisClusterNode.NodeFlag.MYSELF);
       String address =
@@ -427,7 +426,7 @@ final class Discovery {
           .filter(exists -> exists)
           .count();
     } catch (RedisCommandExecutionException e) {
-      // The user lacks permission for SCRIPT EXISTS.
+      // Report the count as unknown if SCRIPT EXISTS is denied.
       return null;
     }
   }
@@ -453,7 +452,7 @@ final class Discovery {
         }
       }
     } catch (RedisCommandExecutionException e) {
-      // TIME is denied, which the permission check reports.
+      // Ignore a denied TIME command here, because the permission check reports it.
       return best;
     }
     return best;

@@ -157,8 +157,8 @@ final class Doctor {
         CacheTrial.run(trial, settings, prefix);
       }
     }
-    // A Redlock client would try to readmit the non-voting servers, and a check must not change the
-    // group.
+    // Skip the lease trial if the Redlock group is degraded. A client would try to readmit the
+    // non-voting servers, and the doctor must not change the group.
     boolean degradedRedlock =
         checks.findings().stream()
             .anyMatch(

@@ -31,7 +31,7 @@ enum Feature {
   REDLOCK("~pdk:{redlock}:* &pdk:{redlock}:* +hget +hmget +hgetall +hset +hincrby +hdel"),
   SENTINEL("+role"),
   CLUSTER(
-      // Spring Boot's health check sends CLUSTER INFO, and reading from replicas needs READONLY.
+      // Include CLUSTER INFO for Spring Boot's health check, and READONLY for reads from replicas.
       "+asking +readonly +dbsize +client|setname +cluster|info +cluster|nodes +cluster|myid"
           + " +cluster|slots +spublish +ssubscribe +sunsubscribe"),
   DATABASE("+select"),

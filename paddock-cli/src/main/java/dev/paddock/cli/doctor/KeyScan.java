@@ -94,7 +94,7 @@ final class KeyScan {
     StoredKey stored = StoredForm.key(key);
     Role role = stored.role();
     if (millis == -2 || type.equals("none")) {
-      // The key was removed after SCAN returned it.
+      // Skip a key that was removed after SCAN returned it.
       return;
     }
     countsByRole.merge(role, 1L, Long::sum);

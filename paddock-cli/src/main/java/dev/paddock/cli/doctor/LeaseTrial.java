@@ -70,7 +70,7 @@ final class LeaseTrial {
     try {
       return primary.sync().get(key.getBytes(UTF_8)) == null;
     } catch (RedisException e) {
-      // Either another cluster node owns the key, or the trial will report the same error.
+      // Ignore the error: either another cluster node owns the key, or the trial will report it.
       return false;
     }
   }

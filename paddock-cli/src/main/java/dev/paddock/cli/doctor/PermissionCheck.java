@@ -114,9 +114,9 @@ final class PermissionCheck {
     if (rule.startsWith("~pdk:probe:")
         || rule.startsWith("~pdk:changes:")
         || rule.contains("pdk:adopted:signal:")) {
-      // Paddock works without pdk:probe: keys, and only some caches need pdk:adopted:signal: keys.
-      // The pdk:changes: key matters only if the service shards PUBLISH, and then the notification
-      // check fails too.
+      // Only warn, because Paddock works without pdk:probe: keys, and only some caches need
+      // pdk:adopted:signal: keys. The pdk:changes: key matters only if the service shards PUBLISH,
+      // and then the notification check fails too.
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")

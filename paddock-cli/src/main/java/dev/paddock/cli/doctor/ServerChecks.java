@@ -529,7 +529,7 @@ final class ServerChecks {
       return "it rejoins automatically one longestLease after its start, if a client is"
           + " running and a majority votes";
     }
-    // The other errors already include advice.
+    // Give advice only for connection errors, because the other messages include their own.
     return error.contains("could not be reached")
             || error.startsWith("no answer")
             || error.startsWith("not sent")

@@ -54,7 +54,6 @@ record ServerInfo(
     try {
       return Long.parseLong(infoText(name));
     } catch (NumberFormatException e) {
-      // The field is missing or not a number.
       return otherwise;
     }
   }
@@ -72,7 +71,6 @@ record ServerInfo(
     return info.getOrDefault("server_mode", info.getOrDefault("redis_mode", ""));
   }
 
-  /** Returns the replicas that this primary lists in INFO. */
   List<Replica> replicas() {
     return info.keySet().stream()
         .filter(name -> name.matches("slave[0-9]+"))
@@ -107,7 +105,6 @@ record ServerInfo(
       try {
         return text == null ? otherwise : Long.parseLong(text);
       } catch (NumberFormatException e) {
-        // Treat a malformed field as missing.
         return otherwise;
       }
     }

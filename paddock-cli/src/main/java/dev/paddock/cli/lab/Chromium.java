@@ -116,7 +116,7 @@ final class Chromium implements AutoCloseable {
             "--hide-scrollbars",
             "--mute-audio"));
     if ("root".equals(System.getProperty("user.name"))) {
-      // Chromium's sandbox does not run as root.
+      // Disable Chromium's sandbox, which does not work as root.
       arguments.add("--no-sandbox");
     }
     arguments.add("about:blank");

@@ -119,7 +119,7 @@ public final class LabCommand implements Callable<Integer> {
         return value;
       }
     } catch (NumberFormatException e) {
-      // Reported below, like a number that is out of range.
+      // Fall through to the usage error below.
     }
     throw usageError("--port: must be a whole number from 0 to 65535, is \"" + port + "\"");
   }

@@ -204,8 +204,7 @@ final class LabServer implements AutoCloseable {
         out.flush();
         lines = run.awaitEvents(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       }
-      // Close before releasing the permit, because close() treats a free permit as a finished
-      // stream.
+      // Close the stream first, because shutdown treats a released permit as a finished stream.
       out.close();
     } finally {
       streamPermits.release();

@@ -51,7 +51,7 @@ final class Run {
   void publish(String line) {
     lock.lock();
     try {
-      // Only timeline events may be dropped, never the result.
+      // At the size limit, drop only timeline events, so that the result is never lost.
       boolean mark = line.startsWith("{\"t\":\"mark\"");
       if (finished || (mark && lines.size() > MAX_EVENTS)) {
         return;

@@ -92,7 +92,7 @@ final class RunQueue implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       if (closed.get() || !run.isCancelled()) {
-        // After Ctrl-C, the workers may exit before close() is called.
+        // Treat this as a shutdown even before close(), since Ctrl-C may stop the workers first.
         run.endOnShutdown();
         Thread.currentThread().interrupt();
       }

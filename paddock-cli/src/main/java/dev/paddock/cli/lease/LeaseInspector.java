@@ -144,7 +144,7 @@ final class LeaseInspector implements AutoCloseable {
       try {
         return StoredForm.waiting(masters.forKey(key).sync().hget(key, queueField));
       } catch (PaddockException | RedisException e) {
-        // The lease inspection already reports this error.
+        // Ignore the error, because the lease inspection already reports it.
         return null;
       }
     }

@@ -132,7 +132,6 @@ record LeaseView(
         : lives.get(lives.size() - 1);
   }
 
-  /** Describes the lease's state in one line. */
   String summary() {
     int nodes = inspection.nodes().size();
     long holding = inspection.nodes().stream().filter(node -> node.owner() != null).count();

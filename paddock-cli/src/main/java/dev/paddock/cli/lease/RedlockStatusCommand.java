@@ -50,7 +50,7 @@ final class RedlockStatusCommand implements Callable<Integer> {
   }
 
   static int report(LeaseInspector inspector, Terminal terminal, boolean json) {
-    // Inspecting any name reports the state of every server.
+    // Inspect an arbitrary lock name, because the result includes the state of every server.
     List<LeaseInspection.Node> nodes = inspector.inspect("status").inspection().nodes();
     List<Server> servers =
         nodes.stream()

@@ -84,7 +84,6 @@ final class CacheWorkload {
     if (event.cache().equals(CANARY)) {
       return;
     }
-    // The event's key has the form "cache:key".
     int key = Integer.parseInt(event.key().substring(event.key().indexOf(':') + 1));
     if (event instanceof CacheEvent.LeaseGranted granted && granted.degraded()) {
       reportUnprotected(now, "degraded load");

@@ -39,7 +39,6 @@ final class FaultInjector {
    */
   private static final long GRACE_AFTER_FAULT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-  /** Undoes a fault. */
   @FunctionalInterface
   private interface Repair {
     void run() throws IOException, InterruptedException;
@@ -78,7 +77,6 @@ final class FaultInjector {
     this.progress = progress;
   }
 
-  /** Returns how often each fault was injected, by name. */
   Map<String, Integer> faultCounts() {
     Map<String, Integer> all = new TreeMap<>();
     faultCounts.forEach((fault, n) -> all.put(fault.description(), n));
@@ -131,10 +129,9 @@ final class FaultInjector {
       }
       upcomingFaults.addAll(all);
     }
-    Fault fault =
-        upcomingFaults
-            .poll(); // The fault is null if this topology supports none of the selected faults.
-    // Skip slow faults when the run is about to end.
+    Fault fault = upcomingFaults.poll();
+    // Near the end of the run, skip exclusive faults, which are slow. The fault is already null if
+    // this topology supports none of the selected faults.
     return fault != null
             && fault.isExclusive()
             && remainingNanos(endNanos) < MIN_NANOS_LEFT_FOR_EXCLUSIVE_FAULT

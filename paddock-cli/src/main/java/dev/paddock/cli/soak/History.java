@@ -232,8 +232,8 @@ final class History {
       if (load != null) {
         load.leaseLostNanos = lost.atNanos();
       }
-      // If the worker was paused between the grant and the start of the load, the lost lease
-      // explains an unleased load.
+      // Let the lost lease excuse a load without a lease, because the worker may have been paused
+      // between the grant and the start of the load.
       unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.atNanos());
       counts.merge("leasesLost", 1L, Long::sum);
     } else if (message instanceof WorkerMessage.Invalidating begins) {
@@ -286,7 +286,7 @@ final class History {
         invalidations.computeIfAbsent(message.key(), key -> new ArrayList<>());
     if (!message.acknowledged()
         || message.endNanos() - message.startNanos() > RESEND_THRESHOLD_NANOS) {
-      // A command that is in flight when its connection breaks is resent, so it may run twice.
+      // Allow one more load, because the command may have run twice if its connection broke.
       reasons.add(
           new LoadCheck.Reason(
               "invalidated again",
@@ -294,7 +294,7 @@ final class History {
               message.acknowledged() ? message.endNanos() : Long.MAX_VALUE));
     }
     if (!message.acknowledged()) {
-      // The invalidation may still arrive, so it can justify a load at any later time.
+      // Leave the invalidation pending, because it may still arrive and cause a load at any time.
       counts.merge("invalidationsUnacknowledged", 1L, Long::sum);
       return;
     }
@@ -366,7 +366,6 @@ final class History {
         }
       }
       calls = left;
-      // Only the latest invalidations matter for future reads.
       ackedInvalidations.values().forEach(all -> pruneInvalidations(all, until));
     } finally {
       lock.unlock();
@@ -396,8 +395,8 @@ final class History {
       add(wait.withEvents(keyEvents(call.key, wait.atNanos())));
     }
     if (call.result > 0 && (!WorkerMessage.Reads.isLeased(call.result) || isServedInOutage(call))) {
-      // Freshness is not guaranteed for a value loaded without a lease, or shared locally during an
-      // outage.
+      // Skip the freshness check, which does not apply to a value that was loaded without a lease
+      // or shared within a process during an outage.
       counts.merge("callsNotJudged", 1L, Long::sum);
     } else if (call.result > 0) {
       recordRecoveryEvent(

@@ -27,7 +27,6 @@ final class OutboxItems {
    */
   static final int KEYS_PER_ROUND = 2_000;
 
-  /** The cache that is invalidated through the outbox. */
   final Cache<Integer, String> outboxCache;
 
   /** The cache that is invalidated directly after each commit, for comparison. */

@@ -82,7 +82,7 @@ final class OutboxSoak {
     Partitions.enableLoopback();
     progress.println("Starting PostgreSQL, Redis with two replicas, and three Sentinels.");
     Path folder = Files.createTempDirectory("paddock-soak-");
-    // PostgreSQL may run as another user.
+    // Let other users enter the folder, because PostgreSQL may run as one of them.
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
     try (Database database = Database.startPostgres(folder);
         Connection connection = database.connect();
@@ -98,7 +98,7 @@ final class OutboxSoak {
     JdbcConnectionPool pool = OutboxWriter.pool(database.url());
     try {
       Outbox.createTable(pool);
-      // A JVM's first connection can take seconds, which must not count as recovery time.
+      // Connect once now, so that the JVM's slow first connection does not count as recovery time.
       try (Paddock paddock = connect(redis.primary())) {
         OutboxItems.countStale(new OutboxItems(paddock).outboxCache, versions());
       }
@@ -126,7 +126,7 @@ final class OutboxSoak {
     if (fault == RedisFault.RESTART) {
       AdminCommands.command(primary, "SAVE");
     } else if (fault == RedisFault.FAILOVER) {
-      // A wrong password keeps the replicas from reconnecting, so they fall behind.
+      // Disconnect the replicas and give them a wrong password, so that they fall behind.
       setReplicaPassword(primary, "wrong");
       AdminCommands.command(primary, "CLIENT", "KILL", "TYPE", "replica");
     }

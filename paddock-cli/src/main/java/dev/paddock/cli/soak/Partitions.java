@@ -71,7 +71,7 @@ final class Partitions {
         run("ip", "link", "set", "lo", "up");
       }
     } catch (SoakException e) {
-      // Without a working ip command, the launcher creates no namespace.
+      // Ignore the failure: without a working ip command, the launcher creates no namespace.
       return;
     }
   }

@@ -51,7 +51,8 @@ record Report(
       List<String> remarks) {}
 
   /**
-   * The update counts of the database counters with fencing, or of those without.
+   * Counts the outcomes of the workers' attempts to increment database counters under a lock.
+   * Counters that check fencing tokens are reported separately from those that do not.
    *
    * @param rejected updates that the fence refused
    * @param unknown updates during which the database failed

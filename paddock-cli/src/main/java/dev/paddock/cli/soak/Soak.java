@@ -93,7 +93,6 @@ final class Soak implements AutoCloseable {
     /** Returns the command line that repeats this run. */
     String command() {
       StringBuilder command = new StringBuilder("./paddock soak --minutes ");
-      // Print 3 instead of 3.0.
       command.append(
           new BigDecimal(minutes)
               .round(MathContext.DECIMAL32)
@@ -121,7 +120,7 @@ final class Soak implements AutoCloseable {
     partitions = trySetUpPartitions();
     clocks = trySetUpClocks();
     if (settings.register()) {
-      // PostgreSQL may run as another user.
+      // Let other users enter the folder, because PostgreSQL may run as one of them.
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
       progress.println("Starting a database.");
       database = Database.start(folder, progress);
@@ -371,7 +370,8 @@ final class Soak implements AutoCloseable {
         if (before != null && !before.equals(now)) {
           history.count("takeovers", 1);
           long nanos = System.nanoTime();
-          // An injected failover has already opened a data loss period. Backdate an unplanned one.
+          // Backdate the period of possible data loss, because failovers are detected late. An
+          // injected failover needs no backdating, since its period is already open.
           History.OpenPeriod time =
               history.startDataLoss(
                   history.mayLoseDataAt(nanos) ? nanos : nanos - FAILOVER_DETECTION_NANOS);
@@ -530,7 +530,7 @@ final class Soak implements AutoCloseable {
     try (Connection connection = database.connect()) {
       return RegisterWorkload.read(connection, fenced, register);
     } catch (SQLException e) {
-      // Ctrl-C also stops the database. The check then relies on the recorded updates.
+      // Fall back to the recorded updates, because Ctrl-C may have stopped the database.
       progress.println("A register can't be read any more: " + e.getMessage());
       return RegisterCheck.UNKNOWN;
     }
@@ -550,7 +550,7 @@ final class Soak implements AutoCloseable {
         Files.delete(file);
       }
     } catch (IOException | UncheckedIOException e) {
-      // A few bytes in the temporary folder are no reason to fail.
+      // Ignore the failure, which only leaves a few temporary files behind.
       return;
     }
   }

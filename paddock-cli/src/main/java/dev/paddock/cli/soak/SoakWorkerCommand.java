@@ -153,7 +153,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     try {
       each.close();
     } catch (Exception e) {
-      // The process is about to exit, which frees the resource anyway.
+      // Ignore the failure, because the process is about to exit.
       return;
     }
   }

@@ -104,7 +104,7 @@ public final class CompletionCommand implements Callable<Integer> {
     if (spec == null) {
       throw new IllegalStateException("no command line");
     }
-    // The bash script also works in zsh, where it loads bashcompinit.
+    // Accept zsh too, because the bash script works there through bashcompinit.
     if (!shell.equals("bash") && !shell.equals("zsh")) {
       throw new ParameterException(
           spec.commandLine(), "SHELL: must be bash or zsh, is \"" + shell + "\"");

@@ -111,7 +111,7 @@ public final class MasterConnections implements AutoCloseable {
       StatefulRedisConnection<byte[], byte[]> entry = connectToAny();
       return entry.sync().info("replication").contains("role:slave") && !isCluster(entry);
     } catch (StoreException | RedisException e) {
-      // The command may work without INFO. If not, it reports the error itself.
+      // Assume a primary. The command may work without INFO, and otherwise reports its own error.
       return false;
     }
   }

@@ -31,7 +31,7 @@ public final class PollTimer {
       nanos = Math.min(nanos, left);
     }
     try {
-      // The latch is never released, so this is a sleep.
+      // Sleep by waiting on a latch that is never released.
       boolean unused = new CountDownLatch(1).await(nanos, TimeUnit.NANOSECONDS);
       return !hasDeadline || endNanos - System.nanoTime() > 0;
     } catch (InterruptedException e) {

@@ -73,7 +73,7 @@ final class AdviceTest {
       }
       long begun = world.environment().elapsedNanos();
       if (begun > storedUntil) {
-        // The first of a burst: until its load has ended, the others belong to the same expiry.
+        // Count a new expiry. Further misses belong to it until this load has ended.
         expiries++;
         storedUntil = begun + loadMillis * 1_000_000;
       }
@@ -101,7 +101,7 @@ final class AdviceTest {
       ask(aside.world.environment(), rate, processes, time, aside::request);
       double expected = onePerProcess ? advice.loadsWithSingleFlight() : advice.loadsUnprotected();
       assertThat(aside.expiries).isCloseTo(300, within(5));
-      // Four deviations of a mean of 300 expiries: of a Poisson number, at most.
+      // Allow four standard errors for the mean of 300 Poisson-distributed counts.
       assertThat((double) aside.loads / aside.expiries)
           .isCloseTo(expected, within(4 * Math.sqrt(expected / 300)));
       aside.world.close();
@@ -146,7 +146,7 @@ final class AdviceTest {
       return loaded;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // What the call brings is seen by its callback.
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback records the result.
     void request(int process) {
       double began = now();
       caches
@@ -177,7 +177,7 @@ final class AdviceTest {
         Duration.ofMillis((long) (advice.expiryInterval() * 1_000 * expiries)),
         fleet::request);
     assertThat((double) fleet.loadStarts.size()).isCloseTo(expiries, within(4.0));
-    // The one that loads waits too, for all of the load.
+    // Subtract the caller that runs the load, which is recorded as a waiter too.
     double waiters = (double) fleet.waits.size() / fleet.loadStarts.size() - 1;
     assertThat(waiters)
         .isCloseTo(advice.waitersPerExpiry(), within(4 * Math.sqrt(25.0 / expiries)));
@@ -215,7 +215,7 @@ final class AdviceTest {
     List<Double> starts = fleet.loadStarts;
     double cycle = (starts.get(starts.size() - 1) - starts.get(0)) / (starts.size() - 1);
     double late = Math.exp(-rate * advice.clampedLoadSeconds()) / rate;
-    // A gap deviates by about 1.3 delta.
+    // Allow four standard errors. One cycle's standard deviation is about 1.3 load times.
     assertThat(ttl + load - cycle)
         .isCloseTo(advice.refreshLeadTime(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
     double met = fleet.waits.isEmpty() ? 0 : met(fleet);

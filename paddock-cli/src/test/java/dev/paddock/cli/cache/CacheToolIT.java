@@ -217,7 +217,7 @@ final class CacheToolIT {
       assertThat(cache("show", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
       assertThat(cache("invalidate", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
 
-      // What is not Paddock's, and what belongs to another cache.
+      // Add keys that are not Paddock's or belong to another cache.
       server.console().command("SET", "shop:posts[2]:counter", "12345");
       server.console().command("RPUSH", "shop:posts[2]:list", "a");
       server.console().command("SET", "shop:posts2:1", "x");
@@ -275,7 +275,7 @@ final class CacheToolIT {
       await()
           .atMost(LIMIT)
           .until(() -> server.console().text("CLIENT", "LIST", "TYPE", "pubsub").contains("addr="));
-      // Again and again, for the watch may just be between two looks.
+      // Repeat the load, because the watch may miss it between two polls.
       while (watching.isAlive()) {
         String unused = posts.get("1", id -> "loaded");
         watching.join(100);

@@ -145,7 +145,7 @@ final class DemoCommandTest {
   @Test
   void limit_longestLoads_leavesTimeForTheLongestExperiment() {
     Settings settings = parsed("--load-time=5s").settings();
-    // Callers queue for 15 loads' time, and the last one may take two.
+    // Allow 17 load times: 15 in the queue, and up to two for the last load.
     assertThat(DemoCommand.timeout(settings)).isGreaterThan(Duration.ofSeconds(60 + 17 * 5));
   }
 }

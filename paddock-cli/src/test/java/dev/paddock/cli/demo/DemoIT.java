@@ -266,7 +266,7 @@ final class DemoIT {
 
   @Test
   void worker_coordinatorIsGoneWhileItConnects_ends() throws Exception {
-    // Whoever connects here waits for an answer that never comes.
+    // Use a server that never replies, so that the worker hangs while connecting.
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Process worker =
           DemoJar.command("worker")
@@ -281,7 +281,7 @@ final class DemoIT {
         try (Socket connection = silent.accept()) {
           orders.close();
 
-          // Less than Lettuce waits for an answer.
+          // Wait less than Lettuce's timeout, so that the timeout cannot explain the exit.
           assertThat(worker.waitFor(45, TimeUnit.SECONDS)).isTrue();
           assertThat(connection.isClosed()).isFalse();
         }
@@ -329,7 +329,7 @@ final class DemoIT {
   }
 
   private List<ProcessHandle> endedWith(Process process, Runnable end) {
-    // Two workers and Redis, with an experiment under way.
+    // Wait until two workers and Redis are running an experiment.
     await()
         .atMost(LIMIT)
         .until(

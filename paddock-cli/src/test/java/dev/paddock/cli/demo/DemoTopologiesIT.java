@@ -101,7 +101,7 @@ final class DemoTopologiesIT {
     DemoJar.Run run = demo().run("--redis=" + uri, only(names));
 
     assertThat(run.exitCode()).describedAs(run.err() + run.out()).isZero();
-    // The table breaks lines where they end.
+    // Join the lines, because the table wraps its text.
     assertThat(run.out().replace('\n', ' '))
         .contains("(" + arrangement + ")", "All 3 came out as expected.");
     assertThat(run.err()).doesNotContain("not counted");
@@ -187,7 +187,7 @@ final class DemoTopologiesIT {
   void demo_coordinatorIsKilledAfterAFailover_noServerIsLeft() throws Exception {
     Process process = demo().start("--topology=cluster", "--only=paddock-failover", "--repeat=100");
     try {
-      // A dot says that the first failover is over, and what was killed runs under another id.
+      // Wait for the first failover's progress dot. The killed server has a new PID by then.
       await()
           .atMost(DemoJar.LIMIT)
           .until(() -> DemoJar.errors(folder).contains("paddock-failover ."));

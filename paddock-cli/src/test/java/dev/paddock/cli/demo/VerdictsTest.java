@@ -115,7 +115,7 @@ final class VerdictsTest {
 
   @Test
   void tokenRelease_moreAtOnceThanLeasesInTheLongestLoad_isNotMet() {
-    // Three within 1 ms of each other, and one much later, so that the number of loads is right.
+    // Use three nearly simultaneous grants and a late one, so that the total alone would pass.
     assertThat(Verdicts.tokenRelease(granted(0, 0, 1, 450), LEASE).met()).isFalse();
   }
 

@@ -44,7 +44,7 @@ final class DoctorIT {
 
   private static Ran doctor(String... args) {
     List<String> all = new ArrayList<>(List.of(args));
-    // However slow this machine is just now.
+    // Use a long timeout, so that a slow machine cannot fail the test.
     all.add("--command-timeout=1h");
     return Ran.run(new DoctorCommand(), all.toArray(new String[0]));
   }
@@ -74,7 +74,7 @@ final class DoctorIT {
       assertThat(report.redis()).isEqualTo("127.0.0.1:" + server.port());
       assertThat(report.findings()).extracting(Finding::check).contains("latency", "keys");
 
-      // All is as well for a user who may not ask: nothing is said that was not seen.
+      // Repeat as a restricted user, for whom the doctor must report only what it could check.
       server.console().command("ACL", "SETUSER", "app", "on", ">geheim", "~*", "&*", "-@all");
       for (String right : List.of("get", "set", "eval", "evalsha", "hello", "auth", "time")) {
         server.console().command("ACL", "SETUSER", "app", "+" + right);

@@ -158,7 +158,7 @@ final class DoctorTrialIT {
   @Tag("ci")
   void unreachableReplica_isAWarning() {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(1)) {
-      // It goes on replicating, but accepts no more clients.
+      // Make the replica refuse new clients while it keeps replicating.
       servers.replicas().get(0).console().command("CONFIG", "SET", "maxclients", "1");
       Ran ran = doctor(servers.primary().uri(), "--for=cache");
 

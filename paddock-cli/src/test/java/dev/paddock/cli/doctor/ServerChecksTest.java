@@ -126,7 +126,7 @@ final class ServerChecksTest {
   })
   void clock_thatRunsAtAnotherRate_isAFaultBeyondOnePerCent(
       long micros, long uncertain, Level level) {
-    // One second of this host's, and so many microseconds of the server's.
+    // Advance the server's clock by the given microseconds during one second on this host.
     ServerInfo node =
         clock(
             "a:1",

@@ -105,7 +105,7 @@ final class LabPageIT {
         .toList();
   }
 
-  @SuppressWarnings("unchecked") // JSON objects are maps by name
+  @SuppressWarnings("unchecked") // JSON objects have string keys.
   private static List<Map<String, Object>> lines(Run run) {
     return run.lines().stream()
         .map(line -> (Map<String, Object>) Json.read(line, Map.class))
@@ -196,7 +196,7 @@ final class LabPageIT {
   }
 
   /** All that the page offers, on one server where that will do. */
-  @SuppressWarnings("unchecked") // JSON objects are maps by name
+  @SuppressWarnings("unchecked") // JSON objects have string keys.
   static Stream<Arguments> experiments() {
     return ((List<Map<String, Object>>) Json.read(LiveDemo.experimentsJson(), List.class))
         .stream()
@@ -228,13 +228,13 @@ final class LabPageIT {
       assertThat(text("#history tr:last-child")).contains(experiment + "–––––––");
     } else if (List.of("cold-start-control", "cold-start").contains(experiment)) {
       assertFigures(run);
-      // Thousands of keys are drawn as loads, without a sign for each miss and fill.
+      // With thousands of keys, expect only loads to be drawn, and no miss or fill markers.
       assertThat(told(marks(run), "LoadBegan")).isEqualTo(4000);
       assertThat(browser.evaluate("paddockLab.firstSign('a')")).isNull();
     } else {
       assertFigures(run);
       assertThat(told(marks(run), "Asked")).isPositive();
-      // No sign is older than the first question, from which all times count.
+      // Expect no marker before the first request, which is time zero.
       assertThat((Number) browser.evaluate("paddockLab.firstSign('a')"))
           .satisfies(millis -> assertThat(millis.doubleValue()).isNotNegative());
     }
@@ -362,7 +362,7 @@ final class LabPageIT {
     browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
     assertThat(text("#side-a .status"))
         .startsWith("Not run. fault: failover needs the Paddock strategy");
-    // That the request was refused is itself an error to the browser.
+    // Clear the error that the browser logs for the rejected request.
     browser.clearPageErrors();
   }
 
@@ -384,7 +384,7 @@ final class LabPageIT {
             + "new KeyboardEvent('keydown', {key: 'ArrowRight'}))");
     assertThat(text("#side-a .readout")).startsWith("1 of ");
     assertPageShows(run);
-    // Whether it came out as expected is in sight, and no sign stands apart from its meaning.
+    // Check that the verdict is visible, and that each symbol stays next to its label.
     assertThat(
             browser.evaluate(
                 "[...document.querySelectorAll('#history td.yes, #history td.no, .keyed')].filter("
@@ -415,7 +415,7 @@ final class LabPageIT {
     assertThat(picture.getHeight()).isGreaterThan(400);
     assertThat(html)
         .doesNotContain(server.uri())
-        // As a whole number, because its digits can occur in a timestamp or an identifier.
+        // Match the port as a whole word, because its digits can occur in a timestamp or an ID.
         .doesNotContainPattern("(?<![\\w.])" + server.port() + "(?!\\w)")
         .doesNotContainPattern("(src|href)=\"?https?:");
     Path file = Files.writeString(folder.resolve("run.html"), html, UTF_8);
@@ -455,7 +455,7 @@ final class LabPageIT {
         .startsWith("The link has invalid settings: experiment “nosuch” (A), experiment “%%”");
     assertThat(text("#side-a .name")).isEqualTo("unprotected");
 
-    // Another link in the address of the open page, which loads nothing anew.
+    // Change only the URL fragment, which does not reload the page.
     browser.evaluate("location.hash = '#a=paddock-killed&pa=3'");
     browser.awaitTrue(
         "document.querySelector('#side-a .name').textContent === 'paddock-killed'", LIMIT);

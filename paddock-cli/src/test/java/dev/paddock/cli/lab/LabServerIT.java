@@ -193,7 +193,7 @@ final class LabServerIT {
       assertThat(get(uri).statusCode()).isEqualTo(200);
       Map<?, ?> run = Json.read(post(uri + "api/runs", PLAN).body(), Map.class);
       assertThat(run.get("id")).isEqualTo("1");
-      // Two workers and Redis.
+      // Wait for two workers and Redis to start.
       await().atMost(LIMIT).until(() -> process.descendants().count() >= 3);
       List<ProcessHandle> descendants = new ArrayList<>(process.descendants().toList());
       HttpResponse<InputStream> events =

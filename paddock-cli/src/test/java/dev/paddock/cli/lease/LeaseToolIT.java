@@ -167,7 +167,7 @@ final class LeaseToolIT {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(1)) {
       RedisServerProcess old = servers.primary();
       RedisServerProcess promoted = servers.replicas().get(0);
-      // Cut off before the lease is granted, then promoted: it has never heard of it.
+      // Promote the replica before the lease is granted, so that it never receives the lease.
       promoted.console().command("REPLICAOF", "NO", "ONE");
       try (LeaseLock one = LeaseLock.connect(old.uri());
           LeaseLock two = LeaseLock.connect(promoted.uri())) {
@@ -243,7 +243,7 @@ final class LeaseToolIT {
           CompletableFuture.supplyAsync(
               () ->
                   lease("watch", "w", "--redis=" + server.uri(), "--for", "4s", "--every", "20ms"));
-      // Again and again, since nobody tells when the watch has begun.
+      // Acquire repeatedly, because the test cannot tell when the watch has started.
       while (!watching.isDone()) {
         try (Lease lease = held(lock, "w")) {
           assertThat(lease.isValid()).isTrue();

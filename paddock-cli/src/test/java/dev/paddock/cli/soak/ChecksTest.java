@@ -106,7 +106,7 @@ final class ChecksTest {
 
   @Test
   void register_updatesOfUnknownOutcome_hideNone() {
-    // What reached 2 was not acknowledged; that it is there is no update kept of another.
+    // The unacknowledged update to 2 must not hide the loss of another update.
     List<RegisterCheck.Update> updates =
         List.of(
             new RegisterCheck.Update(10, 1, 1),

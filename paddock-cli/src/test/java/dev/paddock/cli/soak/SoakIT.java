@@ -84,7 +84,7 @@ final class SoakIT {
     assertThat(report.rounds())
         .extracting(OutboxReport.Round::staleWithOutbox)
         .containsExactly(0, 0, 0);
-    // More than the killed writer explains, so Redis did lose writes.
+    // Expect more stale keys than the killed writer explains, to prove that Redis lost writes.
     assertThat(report.rounds().subList(1, 3))
         .allMatch(round -> round.staleInControl() > OutboxWriter.THREADS);
   }
@@ -111,7 +111,7 @@ final class SoakIT {
         .describedAs("in the machine's own network")
         .containsKeys("partition", "split brain");
     assertThat(part.stampede().get("loads")).isPositive();
-    // A worker may be killed after it has told of a load and before it reads the source.
+    // Allow a few missing reads: a worker may be killed between reporting a load and running it.
     long loads = part.stampede().getOrDefault("loads", 0L);
     assertThat(part.stampede().get("loadsOfSource")).isBetween(loads - 3, loads);
     assertThat(part.stampede().get("invalidations")).isPositive();

@@ -158,7 +158,7 @@ final class AnnotatedReader implements StoringReader {
 
   @Override
   public void store(String key, byte[] value) {
-    // Unlike put, this returns only when Redis has the value.
+    // Use putIfAbsent, because put may return before Redis has the value.
     requireNonNull(context.getBean(CacheManager.class).getCache(CACHE)).putIfAbsent(key, value);
   }
 

@@ -24,7 +24,6 @@ enum Contender {
   JEDIS,
   /** A plain GET on one Jedis connection per thread, as the baseline for hits through Jedis. */
   PLAIN_JEDIS,
-  /** Paddock with a near cache. */
   PADDOCK_NEAR,
   /** A separate Caffeine cache in each process. */
   CAFFEINE,

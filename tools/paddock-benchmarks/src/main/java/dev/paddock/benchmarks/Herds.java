@@ -111,7 +111,7 @@ final class Herds {
       throws IOException, InterruptedException {
     Scale scale = testbed.scale();
     List<WorkerProcess> fleet = testbed.freshFleet(scale.processes());
-    // Starts the caller threads and loads the reporting code, without touching a client.
+    // Run uncached first, to warm up the threads and the reporting code but no Redis client.
     run(testbed, fleet, Contender.UNCACHED, scale.callers(), WARM_UP_LOAD_MILLIS);
     for (int i = 0; i < PAIRS_BEFORE_WARM_UP; i++) {
       Herd first =
@@ -165,7 +165,6 @@ final class Herds {
     return lines;
   }
 
-  /** The number of processes in a herd, and the number of callers in each process. */
   record Size(int processes, int callers) {}
 
   static List<Size> sizes(Scale scale) {
@@ -210,7 +209,7 @@ final class Herds {
       throws InterruptedException {
     counter.reset();
     Herd herd = run(testbed, fleet, contender, callers, testbed.scale().loadMillis());
-    // Callers are answered before the last command, an UNSUBSCRIBE, is sent.
+    // Wait until Redis is idle, because the final UNSUBSCRIBE is sent after the callers return.
     long count = Testbed.commandsWhenIdle(counter);
     testbed.log("  " + contender + ", " + fleet.size() + " x " + callers + ": " + counter.counts());
     return new HerdCounts(herd.loads(), count);

@@ -16,7 +16,7 @@ record Interval(double low, double high) {
     double[] sorted = samples.clone();
     Arrays.sort(sorted);
     int count = sorted.length;
-    // The normal approximation of the binomial distribution, with continuity correction.
+    // Find the rank by the normal approximation to the binomial, with continuity correction.
     int rank = Math.max(1, (int) ((count + 1 - 1.96 * Math.sqrt(count)) / 2));
     return new Interval(sorted[rank - 1], sorted[count - rank]);
   }

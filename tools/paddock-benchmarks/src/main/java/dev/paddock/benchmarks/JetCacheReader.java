@@ -88,7 +88,7 @@ final class JetCacheReader implements StoringReader, InvalidatingReader {
 
   @Override
   public void invalidate(String key) {
-    // Waits for the reply, unlike remove.
+    // Use REMOVE and read its result, because remove does not wait for the reply.
     cache.REMOVE(key).getResultCode();
   }
 

@@ -83,7 +83,7 @@ final class JmhBenchmarks {
         Files.delete(log);
       }
     } catch (RunnerException e) {
-      // JMH keeps what the benchmark threw as suppressed exceptions of the cause.
+      // Report the cause's suppressed exceptions, where JMH keeps what the benchmark threw.
       Throwable cause = e.getCause();
       String thrown = cause == null ? "" : " " + List.of(cause.getSuppressed());
       throw new BenchmarkException(

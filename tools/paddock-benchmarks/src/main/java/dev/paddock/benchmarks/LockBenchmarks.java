@@ -135,7 +135,8 @@ final class LockBenchmarks {
         int count = testbed.scale().redlockPairs();
         Reply.RedlockTimes one = measureRedlock(worker, uris, false, count);
         Reply.RedlockTimes two = measureRedlock(worker, uris, true, count);
-        // Expect ACQUIRE and RELEASE, plus COMMIT in the second case, and a rare status check.
+        // Expect two scripts per lock (ACQUIRE, RELEASE) in the first run, and a third (COMMIT) in
+        // the second. The margin allows for occasional status checks.
         if (one.scripts() > 2.5 || two.scripts() < 3) {
           throw new IllegalStateException(
               "unexpected number of Redlock rounds: "

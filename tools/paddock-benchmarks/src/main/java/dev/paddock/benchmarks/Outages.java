@@ -205,7 +205,7 @@ final class Outages {
       try {
         return server.console().text("EXISTS", key).equals("1");
       } catch (PaddockException e) {
-        // The outage broke the console's connection. The next call reconnects.
+        // Let the caller retry. The outage broke this connection, and the next call reconnects.
         return false;
       }
     }

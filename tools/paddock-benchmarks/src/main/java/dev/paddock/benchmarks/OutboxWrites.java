@@ -89,7 +89,7 @@ final class OutboxWrites {
       double outbox = timeWithOutbox(millis);
       double insert = timeWithoutOutbox(millis, true);
       double plain = timeWithoutOutbox(millis, false);
-      // The outbox's relative overhead is highest when commits do not wait for the disk.
+      // Also measure commits that do not wait for the disk, where the relative overhead is highest.
       setSynchronousCommit("off");
       double unflushedOutbox = timeWithOutbox(millis);
       double unflushedInsert = timeWithoutOutbox(millis, true);
@@ -129,7 +129,7 @@ final class OutboxWrites {
                 }
               });
     }
-    // Closing marks the last rows as delivered, which is part of their cost.
+    // Stop timing after the outbox has closed, to include marking the last rows as delivered.
     return (System.nanoTime() - start) / 1e3 / writes;
   }
 

@@ -63,7 +63,7 @@ final class PaddockScriptsReader extends ScriptsReader {
     if (!answer[0].equals("GRANTED")) {
       throw new BenchmarkException("another caller has claimed " + name, null);
     }
-    // The lease is identified by its owner, and by the epoch and sequence number from Redis.
+    // Build the lease's ID from its owner and the epoch and sequence number in the reply.
     byte[] held = LuaScript.bytes(owner.substring(0, 33) + answer[3] + " " + answer[4]);
     byte[] loaded = source.load();
     byte[] stored = withHeader(loaded);

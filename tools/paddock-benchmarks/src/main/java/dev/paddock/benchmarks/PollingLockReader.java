@@ -43,7 +43,7 @@ final class PollingLockReader implements Reader {
         return value;
       }
       if ("OK".equals(redis.set(lock, token, SetArgs.Builder.nx().px(LuaScript.LEASE_MILLIS)))) {
-        // The previous holder may have stored the value between our GET and SET.
+        // Read again, because the previous lock holder may have stored the value since our GET.
         value = redis.get(key);
         if (value == null) {
           value = source.load();

@@ -22,7 +22,7 @@ final class RedisMemory {
   private RedisMemory() {}
 
   static ResultLine measure(int entries) {
-    // A separate server, so that every key Paddock leaves behind can be counted.
+    // Use a separate server, so that every key that Paddock leaves behind can be counted.
     try (RedisServerProcess server = RedisServerProcess.start();
         RedisClient client = RedisClient.create(server.uri())) {
       RedisCommands<String, String> redis = client.connect().sync();

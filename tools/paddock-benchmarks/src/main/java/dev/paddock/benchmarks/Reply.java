@@ -30,7 +30,6 @@ sealed interface Reply {
   /** The worker has started and accepts requests. */
   record Ready() implements Reply {}
 
-  /** The reply to {@link Request.Hits}. */
   record HitCount(long reads, long nanos) implements Reply {}
 
   /** The reply to {@link Request.Fills}: the total time, and the median time of one read. */
@@ -42,7 +41,6 @@ sealed interface Reply {
   /** The reply to {@link Request.MixedCalls}. Its CPU time is measured by {@link ThreadUsage}. */
   record MixResult(long nanos, int loads, long cpuNanos) implements Reply {}
 
-  /** The reply to {@link Request.Usage}. */
   record Usage(long cpuNanos, long allocatedBytes) implements Reply {}
 
   /** The reply to {@link Request.Herd}: when each load and call ended, and this JVM's CPU time. */

@@ -63,7 +63,7 @@ final class SpringAdoption {
     List<WorkerProcess> fleet = testbed.fleet(scale.processes());
     for (WorkerProcess worker : fleet) {
       for (Contender contender : SIDES) {
-        // Starts the application, so that all JVMs take part in the first herd.
+        // Make one call to start the application, so that no JVM is late for the first herd.
         Herds.run(testbed, List.of(worker), contender, 1, 0);
       }
     }

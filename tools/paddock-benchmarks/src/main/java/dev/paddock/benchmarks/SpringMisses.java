@@ -199,7 +199,7 @@ final class SpringMisses {
   }
 
   private Sample sample(Workload workload, Contender contender) throws InterruptedException {
-    // A clear scans all keys, so keys left by an earlier sample would slow it down.
+    // Remove earlier samples' keys, which would slow down the scan that clears a cache.
     redis.command("FLUSHALL");
     Reply.Usage before = callWorker(new Request.Usage(), Reply.Usage.class);
     Calls calls = workload.run(contender);

@@ -56,13 +56,13 @@ final class SpringReader implements StoringReader, InvalidatingReader {
 
   @Override
   public void store(String key, byte[] value) {
-    // Unlike put, this returns only when Redis has the value.
+    // Use putIfAbsent, because put may return before Redis has the value.
     cache.putIfAbsent(key, value);
   }
 
   @Override
   public void invalidate(String key) {
-    // Unlike evict, this returns only when Redis has deleted the key.
+    // Use evictIfPresent, because evict may return before Redis has deleted the key.
     cache.evictIfPresent(key);
   }
 

@@ -150,7 +150,7 @@ final class UserServerBenchmark implements AutoCloseable {
         throw new StoreException("it is a replica: name its primary", null, false);
       }
     } catch (RedisCommandExecutionException e) {
-      // The ACL forbids INFO, which the benchmark itself does not need.
+      // Skip the check if the ACL forbids INFO, which the benchmark itself does not need.
       return;
     }
   }
@@ -482,7 +482,7 @@ final class UserServerBenchmark implements AutoCloseable {
       redis.unlink((fencingCounterKey + ":" + leaseName).getBytes(UTF_8));
     }
     if (counterIsOurs && lastToken > 0) {
-      // If another lock has used the counter meanwhile, its value differs and it is kept.
+      // Delete the fencing counter only if no other lock has incremented it since our last token.
       byte[][] keys = {fencingCounterKey.getBytes(UTF_8)};
       redis.eval(
           DELETE_IF_EQUAL,

@@ -383,7 +383,7 @@ final class Worker implements AutoCloseable {
     reader.invalidate(key);
     deleted.countDown();
     first.get();
-    // Some libraries store the value in the background.
+    // Wait before reading, because some libraries store the value in the background.
     TimeUnit.MILLISECONDS.sleep(RACE_WAIT_MILLIS);
     byte[] found = reader.read(key, Worker::value);
     return found != null && found[0] == old[0];

@@ -106,7 +106,7 @@ final class ZipfFleet implements AutoCloseable {
       return;
     }
     Load load = requireNonNull(lastLoads.get(key));
-    // A hit may overlap the end of a timely refresh without waiting for it.
+    // If the load began before expiry, tolerate some overlap: a hit can coincide with its end.
     long overlap = load.beforeExpiry ? MILLISECONDS.toNanos(loadMillis) / 2 : 0;
     if (refreshed.get()) {
       hotRefreshes.incrementAndGet();

@@ -317,13 +317,12 @@ final class BenchmarkIT {
 
     assertThat(line(report, "herd", "most loads").get("paddock").asDouble()).isEqualTo(1);
     JsonNode commands = line(report, "herd", "commands");
-    // Two GETs, two claims, one finish.
+    // Expect two GETs, two attempts to take the lease, and one command to store the value.
     assertThat(commands.get("bound").asDouble()).isEqualTo(5);
-    // GET and GET_OR_ACQUIRE of each, FILL, and at least one more look of the one that waits.
+    // Expect GET and GET_OR_ACQUIRE from each process, one FILL, and at least one poll.
     assertThat(commands.get("paddock").asDouble()).isBetween(6.0, 20.0);
     assertThat(baseline(report, "herd-scale", "commands, 4 JVMs")).isGreaterThanOrEqualTo(6);
     assertThat(paddock(report, "herd-scale", "commands, 4 JVMs")).isGreaterThanOrEqualTo(6);
-    // A caller is answered after the load has ended.
     assertThat(line(report, "herd", "load to answer, p50").get("paddock").asDouble()).isPositive();
     assertThat(line(report, "herd", "load to answer, p50").get("bound").asDouble()).isPositive();
     assertThat(line(report, "cpu", "all JVMs").get("paddock").asDouble()).isPositive();
@@ -355,7 +354,7 @@ final class BenchmarkIT {
     double plain = baseline(report, "memory", "Redis");
     assertThat(plain).isBetween(100.0, 200.0);
     assertThat(paddock(report, "memory", "Redis") - plain).isBetween(90.0, 140.0);
-    // One and three delayed round trips.
+    // Expect one delayed round trip for a warm read, and three for a cold one.
     assertThat(paddock(report, "bulk", "warm")).isGreaterThanOrEqualTo(200);
     assertThat(paddock(report, "bulk", "cold")).isGreaterThanOrEqualTo(600);
   }
@@ -374,7 +373,7 @@ final class BenchmarkIT {
     // A local handover releases and acquires in one command; the first acquisition is extra.
     assertThat(paddock(report, "lease", "2 JVMs x 4, commands")).isGreaterThan(1);
     assertThat(baseline(report, "lease", "2 JVMs x 4, commands")).isGreaterThanOrEqualTo(2);
-    // That there were as many rounds as were to be measured is part of the measurement.
+    // The benchmark itself checks the number of Redlock rounds.
     for (String what :
         List.of(
             "quorum, one round",
@@ -394,15 +393,14 @@ final class BenchmarkIT {
             EnumSet.of(Benchmark.LIBRARIES),
             run -> loads(run, "Spring") >= 6 && loads(run, "JetCache") >= 2);
 
-    // One in the fleet.
     assertThat(line(report, "libraries", "most loads").get("paddock").asDouble()).isEqualTo(1);
-    // One in each process.
+    // These libraries load once per process.
     assertThat(loads(report, "Caffeine")).isEqualTo(2);
     assertThat(loads(report, "JetCache")).isEqualTo(2);
-    // One in the fleet: by a lock of the whole cache, and by a lock of the key.
+    // These load only once, because Spring locks the whole cache and Redisson locks the key.
     assertThat(loads(report, "Spring locking")).isEqualTo(1);
     assertThat(loads(report, "Redisson")).isEqualTo(1);
-    // One for each caller.
+    // Plain Spring loads once per caller.
     assertThat(loads(report, "Spring")).isEqualTo(6);
 
     for (String what : List.of("commands", "cold fill", "fills", "hit, 1 thread", "hit, 16")) {
@@ -412,7 +410,7 @@ final class BenchmarkIT {
         assertThat(line.get("paddock").asDouble()).as("%s, %s", what, library).isPositive();
       }
     }
-    // What was loaded before a deletion is not found after it.
+    // A late fill is a value that was loaded before a delete but is still cached after it.
     assertThat(line(report, "libraries", "late fills").get("paddock").asDouble()).isZero();
     assertThat(ofLibrary(report, "late fills", "Caffeine").get("bound").asDouble()).isZero();
     assertThat(ofLibrary(report, "late fills", "JetCache").get("bound").asDouble()).isEqualTo(10);

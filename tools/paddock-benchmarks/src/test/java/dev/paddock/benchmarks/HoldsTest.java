@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class HoldsTest {
   @Test
   void holds_oneAfterTheOther_areMeasured() {
-    // The fourth is asked for when nobody waits any more, so its gap is no hand-over.
+    // Request the fourth hold when the lock is already free, so that it is not a handover.
     Holds holds =
         new Holds(
             List.of(

@@ -77,7 +77,7 @@ final class UserServerBenchmarkIT {
         redis.set("theirs", "value");
         redis.hset("their-hash", "field", "value");
         redis.rpush("their-list", "a", "b");
-        // Counters of leases stay, and must not be taken for ours.
+        // Create other locks' fencing counters, which the benchmark must not delete.
         for (int i = 0; i < 20; i++) {
           others.tryAcquire("job" + i, LeaseOptions.defaults()).orElseThrow().release();
         }
@@ -103,10 +103,10 @@ final class UserServerBenchmarkIT {
         assertThat(out.toString(UTF_8) + progress.toString(UTF_8)).doesNotContain(PASSWORD);
         String stats = redis.info("commandstats");
         assertThat(stats).doesNotContain("cmdstat_flush", "cmdstat_monitor", "cmdstat_scan");
-        // Those of this test.
+        // Expect only the two KEYS calls that this test made.
         assertThat(stats).contains("cmdstat_keys:calls=2,");
 
-        // Written once, never over, and that is said before anything is measured.
+        // A second run must refuse to overwrite the file before it measures anything.
         progress.reset();
         assertThat(measure(uri, false, plot)).isEqualTo(1);
         assertThat(progress.toString(UTF_8))

@@ -123,7 +123,7 @@ final class CacheCall {
 
   /** Checks that a lookup found nothing only if Redis had no fresh, trusted value (I14). */
   void checkMiss(long loadStartMillis) {
-    // A value that was fresh when read may expire while the process is frozen.
+    // Skip the check if the process was frozen, because the value may have expired meanwhile.
     boolean frozen = process.machine.frozenNanos() > frozenAtStart;
     if (!world.plan.has(Kind.SERVER_STEP)
         && !world.settings.tagged
@@ -161,7 +161,7 @@ final class CacheCall {
   }
 
   private void checkWait(CallOptions<String, String> options, Duration cap) {
-    // A call that skips the cache has no deadline: it takes as long as its loader.
+    // Exempt calls that skip the cache, because they take as long as their loader does.
     if (enabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
       world.reportViolation(
           Invariant.I11,

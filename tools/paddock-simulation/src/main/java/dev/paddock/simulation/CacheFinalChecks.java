@@ -105,7 +105,7 @@ final class CacheFinalChecks {
       return;
     }
     for (CacheProcess process : processes) {
-      // Allow time for a dead holder's lease, a failure backoff and a hold-off to expire.
+      // Retry for long enough that a dead process's lease, coolDown and holdOff can all expire.
       long end =
           world.scheduler.now()
               + longestLease()
@@ -134,7 +134,7 @@ final class CacheFinalChecks {
   /** Checks that a waiter finds another process's value by polling if no notification arrives. */
   private void checkWithoutNotifications() {
     world.network.dropNotifications();
-    // Wait until the previous invalidation's hold-off and the cached value have expired.
+    // Wait out holdOff and the TTL, so that the next read misses and may store its result.
     world.runUntil(
         world.config().holdOff().plus(world.config().timeToLive()).plus(Duration.ofMillis(10)),
         () -> false);
@@ -197,7 +197,7 @@ final class CacheFinalChecks {
     if (world.runningLoads() > 0) {
       world.reportViolation(Invariant.I12, world.runningLoads() + " loads left");
     }
-    // With tags or a near cache, each process keeps one subscription open.
+    // Allow one open subscription per process if the cache has tags or a near cache.
     if (world.server.redis.subscriptionCount()
         > (world.settings.tagged || world.config().nearMaximum() > 0 ? PROCESSES : 0)) {
       world.reportViolation(

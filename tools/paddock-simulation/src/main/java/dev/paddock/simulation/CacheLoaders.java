@@ -35,7 +35,6 @@ final class CacheLoaders {
     slowLoadRate = world.plan.rate(Kind.LONG_LOAD) * 2;
   }
 
-  /** Returns the number of loads in progress. */
   int running() {
     return machine.isDead() ? 0 : running;
   }

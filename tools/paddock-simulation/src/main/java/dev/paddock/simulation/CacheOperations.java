@@ -257,7 +257,8 @@ final class CacheOperations {
 
   private void put(CacheProcess process, CallOptions<String, String> drawn) {
     choices.recordUse("Cache.putAsync");
-    // A TTL would make a null value a negative entry, which the adopted form does not have.
+    // Use the default options for an adopted cache. A custom TTL would cache a null value as a
+    // negative entry, which adopted caches do not support.
     CallOptions<String, String> options = settings.adopted ? process.cache().options() : drawn;
     changeRow();
     VersionOracle.WriteStart begun = oracle.beginPut();
@@ -274,7 +275,7 @@ final class CacheOperations {
                       && process.putFailedSince(call.beganNanos()))) {
                 process.onWriteSucceeded(begun, false);
               } else {
-                // The put may still reach Redis, but only until its deadline.
+                // Treat the failed put as pending until its deadline, as it may still reach Redis.
                 world.scheduler.after(Duration.ofSeconds(4).toNanos(), () -> oracle.endPut(begun));
               }
             });

@@ -182,10 +182,11 @@ final class CacheProcess {
       return false;
     }
     if (world.settings.adopted) {
-      // Adopted values do not record when they were loaded.
+      // Use the time of the call, because adopted values do not record when they were loaded.
       return callNanos <= replayedNanos;
     }
-    // Each clock may be 1% off, and the process knows the server's only within a round trip.
+    // Add a margin, because each clock may drift by 1%, and the process's estimate of the server's
+    // time may be off by a round trip.
     long driftMillis = (world.server.redis.clockMillis() - invalidationDroppedMillis) / 50;
     Duration margin =
         world.config().tagSkew().plus(world.config().holdOff()).plus(world.settings.commandTimeout);

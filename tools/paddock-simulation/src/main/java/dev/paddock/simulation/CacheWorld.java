@@ -86,7 +86,6 @@ final class CacheWorld extends World {
     return loaders.stream().mapToInt(CacheLoaders::running).sum();
   }
 
-  /** Checks each request that Redis executes. */
   private final class RequestChecker extends Watcher {
     RequestChecker() {
       super(0);

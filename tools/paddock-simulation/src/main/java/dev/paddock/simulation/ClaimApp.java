@@ -65,8 +65,6 @@ final class ClaimApp {
     this.redis = new AppConnection(world, pod);
   }
 
-  // ---------------------------------------------------------------- reads
-
   void read(String key) {
     long start = history.tick();
     Writes.Pending pending = writes.pending(bytes(key));
@@ -157,8 +155,6 @@ final class ClaimApp {
             && !String.valueOf(failure.getMessage()).contains("inside Paddock"));
   }
 
-  // ---------------------------------------------------------------- loads
-
   private CompletableFuture<Boolean> load(
       OpenLoad open,
       String key,
@@ -172,7 +168,7 @@ final class ClaimApp {
     value.refresh = refresh;
     pod.trace(() -> "loads " + value.text + " for " + key + " in reach of " + reach);
     if (reach == SharingScope.OUTAGE) {
-      // During an outage, only this process's own writes can invalidate a load.
+      // Exempt the value from other processes' writes, which a load cannot see while Redis is down.
       value.unprotected = true;
       return pause(world.loadMillis)
           .thenCompose(loaded -> done(open.fill(bytes(value.text), world.ttl, DONE, false)));
@@ -238,8 +234,6 @@ final class ClaimApp {
               return redis.set(CALLER, value.key, value.text).handle((ignored, failure) -> true);
             });
   }
-
-  // ---------------------------------------------------------------- writes
 
   void put(String key) {
     put(key, null);

@@ -40,7 +40,6 @@ final class ClaimHistory {
 
     final long begunAt = tick();
 
-    /** When the write returned to its caller. */
     long returnedAt = NEVER;
 
     /** When Redis acknowledged the write. */
@@ -173,8 +172,6 @@ final class ClaimHistory {
     }
   }
 
-  // ---------------------------------------------------------------- reads
-
   /** Checks what a read that began at {@code start} got from the cache. */
   void checkRead(Pod reader, String key, long start, String text) {
     Value value = values.get(text);
@@ -190,7 +187,7 @@ final class ClaimHistory {
       boolean here =
           write.pod.equals(reader)
               && write.returnedAt < start
-              // Under faults, a reader may stop waiting for a background put.
+              // Under faults, exempt a pending put, because the reader may stop waiting for it.
               && (write.effect != Effect.PUT || write.failedAt < start || world.healthy);
       if ((everywhere || here) && outdates(write, value, here || write.processIdleAt < start)) {
         world.reportViolation(
@@ -217,13 +214,12 @@ final class ClaimHistory {
     }
     return switch (write.effect) {
       case PUT -> !value.overlappedPut || (world.healthy && !value.mayIgnorePuts);
-      // Under faults, a later put may supersede a pending eviction before it has revoked the lease.
+      // Under faults, exempt a load that overlapped a put. The put may have replaced the pending
+      // eviction before the eviction revoked the load's lease.
       case EVICTION -> world.healthy || !value.overlappedPut;
       case FENCE -> world.healthy && value.filledAt > write.processIdleAt;
     };
   }
-
-  // ---------------------------------------------------------------- the server
 
   void recordDelete(String key) {
     lastDeleted.put(key, tick());
@@ -258,7 +254,8 @@ final class ClaimHistory {
     Value value = requireNonNull(values.get(after));
     lastPutStored.put(value.key, tick());
     if (value.put != null && value.put.madeByLoad != null && !before.isEmpty()) {
-      // The load's own put may have overwritten a newer put, which then cannot block the fill.
+      // Let this load store its result despite other puts. Its own put may have overwritten a newer
+      // one, so Redis can no longer detect the conflict.
       value.put.madeByLoad.mayIgnorePuts = true;
     }
     Write replaced = putBy(value.pod, before);

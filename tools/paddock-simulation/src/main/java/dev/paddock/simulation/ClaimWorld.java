@@ -246,8 +246,8 @@ final class ClaimWorld extends FleetWorld {
         if (name.equals("ADOPTED_DELETE")) {
           refused.add(request.client());
         } else if (name.equals("APP_DEL") && key.startsWith("pdk:")) {
-          // The eviction succeeds even if Redis rejects the DEL of a lease record. A clear stops
-          // revoking at that error, so any key may have kept its lease.
+          // Exempt this process's pending writes on all keys. An eviction reports success even if
+          // Redis refuses to delete a lease, and a clear then skips the remaining leases.
           KEYS.forEach(each -> history.recordRejection(app.pod, each));
         }
       } else if (name.equals("APP_SET")) {

@@ -34,13 +34,14 @@ final class FailSafeRule {
       Cache<String, String> cache,
       String key,
       CallOptions<String, String> options) {
-    // Wait until the hold-off of the last invalidation has passed.
+    // Wait out the last invalidation's holdOff period, during which loads are not stored.
     world.runUntil(TIMEOUT, () -> false);
     CallOptions<String, String> brief = options.timeToLive(TIME_TO_LIVE);
     String stale = values.newPutValue(version, cache.configuration(), brief);
     world.runUntil(TIMEOUT, cache.putAsync(key, stale, brief)::isDone);
     world.runUntil(TIME_TO_LIVE.multipliedBy(2), () -> false);
-    // Fetch the tag timestamps first, as a busy cache would, so that they age during the load.
+    // Read once, so that the process caches the tags' invalidation times, as a busy one would. That
+    // cached copy then ages during the load.
     world.runUntil(TIMEOUT, cache.lookupAsync(key)::isDone);
 
     CompletableFuture<@Nullable String> load = new CompletableFuture<>();

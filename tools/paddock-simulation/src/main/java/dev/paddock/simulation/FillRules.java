@@ -105,7 +105,6 @@ final class FillRules {
     coolDownUntil = 0;
     holdOffUntil = 0;
     generation++;
-    // A key that is restored from a snapshot may be granted or filled again.
     recordEndsMillis = Long.MAX_VALUE;
     freshSinceNanos = Long.MAX_VALUE;
   }
@@ -157,7 +156,7 @@ final class FillRules {
     valueBefore = server.state(value);
     recordBefore = server.state(record);
     if (server.clockMillis() > recordEndsMillis) {
-      // The lease record has expired, so no load from its epoch may store a value.
+      // Treat all earlier grants as revoked, because the lease record has expired.
       holder = null;
       generation++;
       recordEndsMillis = Long.MAX_VALUE;
@@ -247,13 +246,14 @@ final class FillRules {
       valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
     }
     if (status.equals("WAIT") || status.equals("STALE")) {
-      // A caller that was refused the lease may still load, and fill under the holder's epoch.
+      // Record a grant for a refused caller too, because it may still load and store a value.
       grants.put(owner + " " + words.get(3), generation);
       valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
     }
     if (!granting) {
       if (status.equals("HIT") && owner.equals(holder)) {
-        // A hit frees the holder's lease. A duplicate request can hit if the clock was set back.
+        // Clear the holder, because a hit releases its lease. The holder's duplicated request can
+        // get a hit if the clock was set back.
         holder = null;
         if (recordAfter == null) {
           generation++;
@@ -287,7 +287,7 @@ final class FillRules {
               + " ms");
     }
     if (text(valueBefore).startsWith(Values.FOREIGN_PREFIX) && !words.get(3).equals(lastEpoch)) {
-      // The write of an instance without Paddock has ended the previous epoch.
+      // Treat all earlier grants as revoked, because a client without Paddock wrote the key.
       generation++;
     }
     lastEpoch = words.get(3);
@@ -365,7 +365,7 @@ final class FillRules {
     boolean held =
         owner.equals(holder) || (owner.equals(restoredHolder) && owner.equals(owner(recordBefore)));
     if (held && !owner(recordAfter).equals(owner)) {
-      // The fill freed the lease, which ends the epoch whatever the outcome.
+      // Treat all earlier grants as revoked once FILL frees the lease, even if it stored nothing.
       holder = null;
       generation++;
     }
@@ -398,7 +398,7 @@ final class FillRules {
           Invariant.I5, "EXTEND of " + shortId(owner) + " recreated a deleted lease");
     }
     long length = Long.parseLong(RedisText.arg(request, 2));
-    // An extension restarts a lease that a clock jump ended, and never shortens a live one.
+    // Move the deadline only forward, unless the lease had ended, for example by a clock jump.
     if (owner.equals(holder) && (!isHeld(now) || now + length > deadlineMillis)) {
       lengthMillis = length;
       deadlineMillis = now + length;

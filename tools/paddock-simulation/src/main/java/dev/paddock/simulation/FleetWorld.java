@@ -118,7 +118,6 @@ abstract class FleetWorld extends World {
     runUntil(time, () -> false);
   }
 
-  /** Runs until every call is answered. */
   void awaitAnswers() {
     if (!runUntil(Duration.ofMinutes(2), () -> isIdle(pods) && isIdle(closed))) {
       reportViolation(Invariant.I13, "a process did not start, or a call was never answered");

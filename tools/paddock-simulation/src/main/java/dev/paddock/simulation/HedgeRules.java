@@ -53,10 +53,11 @@ final class HedgeRules {
     } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
       endsNanos = 0;
     } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
-      // A fill that only wakes the waiters frees the lease too, although the epoch may stay.
+      // Mark the lease as ended. A fill releases it even if it only wakes the waiters.
       endsNanos = 0;
     } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
-      // The load's metadata changed, and waiters may have seen either version.
+      // Allow a second load at any time from now on. This renewal changed the metadata that
+      // determines the delay, and waiters may have read either the old or the new metadata.
       loadMetadata = 0;
     }
   }

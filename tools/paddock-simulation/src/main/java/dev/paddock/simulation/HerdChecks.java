@@ -79,7 +79,7 @@ final class HerdChecks {
       case EVICTION -> world.write(KEY, null);
       case PLAIN_DELETE -> world.writer.delete(KEY);
     }
-    // Sometimes use one caller, so that the next herd finds an unconfirmed value.
+    // Sometimes use one caller. No second load then confirms the value before the next herd.
     int callers = random.nextInt(3) == 0 ? 1 : random.nextInt(2, 12);
     long start = world.scheduler.now();
     boolean confirms =
@@ -137,7 +137,7 @@ final class HerdChecks {
       call(at);
     }
     world.awaitAnswers();
-    // A load that has queued at the source deletes the key later than usual.
+    // Extend the deadline for loads that queued at the source, because they delete the key late.
     long end =
         loadsSince(start).stream()
             .filter(load -> load.loadStart < start + due)

@@ -56,7 +56,7 @@ final class InvalidationWorld extends FleetWorld {
       case INVALIDATE_TAG -> write(pod, change, () -> cache.invalidateTagAsync(change.tag()));
       case CLEAR -> write(pod, change, cache::clearAsync);
       case PUT -> write(pod, change, () -> put(pod, row));
-      // An expire is not checked itself, but must not weaken a queued invalidation of the key.
+      // Call expire only to check that it does not weaken a queued invalidation of the key.
       case EXPIRE -> pod.call("expire " + row.key, cache.expireAsync(row.key));
       default -> source.read(pod, step);
     }
@@ -71,7 +71,8 @@ final class InvalidationWorld extends FleetWorld {
     VersionOracle.WriteStart put = row.oracle.beginPut();
     CallOptions<String, String> options =
         settings.tagged ? cache.options().tags(row.tags.toArray(String[]::new)) : cache.options();
-    // A failed put may still arrive, until its deadline, even if its call returned as queued.
+    // Treat a failed put as pending until its deadline, because it may still reach Redis. With
+    // returnWhenQueued, the call returns normally and only failedPuts shows the failure.
     return cache
         .putAsync(row.key, row.value(), options)
         .whenComplete(

@@ -115,7 +115,7 @@ final class LeaseFinalChecks {
    * must also pass with one server down.
    */
   private void checkOneWinner() {
-    // A server whose clock was set back can keep an old lease for longer.
+    // Skip the check if the lock stays held, as it can on a server whose clock was set back.
     if (!world.runUntil(Duration.ofSeconds(5), servers::isFree)) {
       return;
     }

@@ -89,7 +89,7 @@ final class LeaseHistory {
   /** Exempts the current leases from the checks, after a fault that the guarantees don't cover. */
   void exemptCurrentLeases() {
     grantedLeases.forEach(mine -> mine.guaranteed = false);
-    // This also exempts grants whose replies are still on their way.
+    // Record the time, to also exempt leases whose replies have not yet reached their callers.
     lastExemptionNanos = world.scheduler.now();
   }
 
@@ -182,7 +182,8 @@ final class LeaseHistory {
 
   private void checkHoldIsOver(GrantedLease earlier, GrantedLease next) {
     long earlyNanos = earlier.holdEndNanos - world.scheduler.now();
-    // A Redlock server that lost a minimum hold votes again after the maximum lease time.
+    // After data loss, let a Redlock's minimum hold end at the maximum lease time, because a server
+    // that lost its data resumes granting the lock then.
     boolean forgotten =
         lastDataLossNanos >= 0
             && world.scheduler.now() - earlier.releasedNanos > minusDriftMargin(MAX_LEASE_TIME);
@@ -225,7 +226,7 @@ final class LeaseHistory {
       this.process = process;
       this.lease = lease;
       this.frozenAtAcquire = frozenAtStart;
-      // The lease may already have expired if the process was frozen before it got the reply.
+      // Use 0 if the lease has already expired, as it can while the process is frozen.
       this.lastValidNanos = lease.isValid() ? world.scheduler.now() : 0;
       this.validUntilClock = endOfValidity();
     }

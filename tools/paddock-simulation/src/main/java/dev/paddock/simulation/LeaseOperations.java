@@ -77,7 +77,7 @@ final class LeaseOperations {
     }
     if (wellBehaved || world.random.nextInt(4) > 0) {
       long delay = Duration.ofMillis(world.random.nextInt(1, wellBehaved ? 100 : 1_500)).toNanos();
-      // Some holds are shorter than a round trip, and some longer than the longest lease.
+      // Sometimes delay the release, from less than a round trip to more than the longest lease.
       long holdMillis =
           world.random.nextInt(8) == 0 ? (long) Math.pow(3_000, world.random.nextDouble()) : 0;
       process.schedule(delay, () -> release(process, lease, Duration.ofMillis(holdMillis)));

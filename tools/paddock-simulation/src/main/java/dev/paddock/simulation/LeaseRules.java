@@ -102,7 +102,7 @@ final class LeaseRules {
         && !previous.isEmpty()
         && previous.equals(RedisText.arg(request, 7))
         && owner(after).equals(owner)) {
-      // This is a handover: the same script call has released the previous holder's lease.
+      // Treat the lock as free, because this script call also released the previous holder's lease.
       previous = "";
       holder = null;
     }
@@ -169,7 +169,7 @@ final class LeaseRules {
     if (!singleServer || previous.equals(owner)) {
       return;
     }
-    // Tokens may go back if the server both lost its counter and had a clock jump.
+    // Require increasing tokens, unless the server both lost its data and had a clock jump.
     if (token <= highestToken && !(dataLost && clockJumped)) {
       world.reportViolation(
           token == highestToken ? Invariant.I2 : Invariant.I3,

@@ -61,7 +61,7 @@ final class LeaseServers {
     this.nodes = nodes;
     servers = world.servers.subList(0, nodes);
     for (int i = 0; i < nodes; i++) {
-      // On a single server, the lock's key is taken from the first request.
+      // On a single server, create the rules later, when the first request reveals the lock's key.
       rules.add(redlock ? rules(i, StoreKey.of("pdk:{redlock}:l:" + NAME)) : null);
     }
   }
@@ -123,7 +123,7 @@ final class LeaseServers {
     int votes = 0;
     for (int i = 0; i < nodes; i++) {
       LeaseRules checker = rules.get(i);
-      // A server that lost its data counts too, because it must not vote until the lease ends.
+      // Also count a Redlock server that lost its data: it must grant nothing until the lease ends.
       if ((checker != null && checker.holderNow().equals(owner)) || (redlock && !isVoting(i))) {
         votes++;
       }

@@ -155,11 +155,10 @@ final class LeaseWorld extends World {
   @Override
   boolean mayInjectFault(Step step) {
     return switch (step.kind()) {
-      // Restart or wipe one server at a time, because Redlock needs a new bootstrap if a majority
-      // fails.
+      // Restart or wipe one server at a time: Redlock needs a new bootstrap if a majority fails.
       case RESTART, RESTART_LOST, ROLLED_BACK, FLUSHALL ->
           !lockServers.redlock || lockServers.allVote();
-      // Redlock rejects servers that evict keys.
+      // Inject no evictions under Redlock, which refuses to use servers that evict keys.
       case EVICTION -> !lockServers.redlock;
       default -> true;
     };

@@ -109,7 +109,7 @@ final class LimitRules {
   /** Checks that calls do not pile up (I44). Without Paddock, each would end after one timeout. */
   private void checkOutage(long noticed, long end) {
     long extra = limit.caches() > 1 ? SHARED_EXTRA_TIMEOUTS * timeout : 0;
-    // A call may queue twice: for another caller's load, and then for its own.
+    // Add the extra wait twice, since a call may queue for another caller's load and then its own.
     long longest = LONGEST_CALL_TIMEOUTS * timeout + 2 * extra;
     for (TrafficCall call : history.calls) {
       long now = call.start;
@@ -226,7 +226,8 @@ final class LimitRules {
             .filter(call -> call.start >= noticed && !Incident.hangs(call.arrival))
             .toList();
     long failed = healthy.stream().filter(TrafficCall::isRejected).count();
-    // With a single permit, a process often has to wait for a slow load of its own.
+    // Let half of the calls fail, instead of a fifth, if there are fewer than two permits per
+    // process. A process then often has to wait for one of its own slow loads.
     int oneIn = limit.permits() >= 2 * world.shape.processes ? 5 : 2;
     if (oneIn * failed > healthy.size()) {
       world.reportViolation(

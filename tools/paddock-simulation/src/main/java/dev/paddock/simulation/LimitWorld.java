@@ -54,7 +54,7 @@ final class LimitWorld extends FleetWorld {
               paddock.<String, String>cache("c" + level, codec).loadLimit(limit),
               loader(pod, level),
               bulkLoader(pod, level));
-      // A disabled cache, like a bypassed call, is outside the limit.
+      // Always enable the cache, because the limit does not apply to the loads of a disabled one.
       cache.setEnabled(true);
       pod.caches.add(cache);
     }

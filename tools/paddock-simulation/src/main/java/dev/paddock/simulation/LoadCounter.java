@@ -39,7 +39,7 @@ final class LoadCounter {
       this.pod = pod;
       this.description = description;
       queryEndsNanos = world.scheduler.now() + query.toNanos();
-      // A hung load loses its permit after three times maxLoadTime, less a margin for drift.
+      // Use 2.9 to allow for clock drift: a hung load loses its permit after 3 times maxLoadTime.
       abandonedNanos =
           world.scheduler.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
     }
@@ -79,7 +79,7 @@ final class LoadCounter {
     exemptExpiredPermits();
     Load load = new Load(pod, description, query);
     boolean alone = !pod.paddock().loadLimits().get(0).coordinated();
-    // A nested load may run on the permit of an exempt one.
+    // Also exempt a nested load while an exempt load runs, because it may share that load's permit.
     load.exempt =
         now <= exemptUntilNanos
             || (hasFaults && alone)

@@ -37,7 +37,7 @@ final class Machine implements Environment {
   Machine(Scheduler scheduler, SplittableRandom random, double rate, long wallOffsetMillis) {
     this.scheduler = scheduler;
     this.random = random;
-    // A random origin exposes code that compares nanoTime values instead of their differences.
+    // Start at a random value, to expose code that compares nanoTime values without subtracting.
     this.nanoOrigin = random.nextLong();
     this.rate = rate;
     this.wallOffsetMillis = wallOffsetMillis;
@@ -67,7 +67,7 @@ final class Machine implements Environment {
             () ->
                 dispatch(
                     () -> {
-                      // The timer may have been cancelled while this task was held back.
+                      // Skip the task if its timer was cancelled while the task waited to run.
                       if (!over[0]) {
                         over[0] = true;
                         pendingTimers--;

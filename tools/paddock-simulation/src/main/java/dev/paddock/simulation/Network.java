@@ -100,7 +100,6 @@ final class Network {
     return last;
   }
 
-  /** Sets whether random network faults are switched off. */
   void setFaultFree(boolean well) {
     faultFree = well;
   }
@@ -116,7 +115,7 @@ final class Network {
 
   private long delayNanos() {
     if (!faultFree && shouldInject(Kind.SLOW)) {
-      // A heavy tail: half a millisecond to two seconds.
+      // Draw a heavy-tailed delay between half a millisecond and two seconds.
       return (long) (500_000 * Math.pow(4_000, random.nextDouble()));
     }
     return 1_000 * random.nextLong(MIN_LATENCY_MICROS, 5 * MIN_LATENCY_MICROS);

@@ -39,7 +39,6 @@ class OutboxWorld extends FleetWorld {
 
   private long databaseUpNanos;
 
-  /** When the last transaction committed. */
   private long committedNanos;
 
   OutboxWorld(Setup setup, boolean traced) {
@@ -93,7 +92,7 @@ class OutboxWorld extends FleetWorld {
 
   @Override
   void perform(Pod pod, Step step) {
-    // A process that started while the database was down has no cache yet.
+    // Skip processes without a cache, including those still waiting for the database to start up.
     if (pod.slot >= cacheUsers || !outboxes.containsKey(pod)) {
       return;
     }
@@ -164,7 +163,7 @@ class OutboxWorld extends FleetWorld {
 
   @Override
   void close(Pod pod) {
-    // A process that still waits for the database has not finished starting.
+    // Skip a process that is still waiting for the database, because it has not finished starting.
     if (outboxes.containsKey(pod)) {
       outbox(pod).close();
       super.close(pod);

@@ -37,7 +37,6 @@ final class PermitShortages {
   private final Set<String> clientsShortOfPermits = new HashSet<>();
   private long shortageStart = NEVER;
 
-  /** Records a {@code PERMITS} request and its reply. */
   void after(RedisRequest request, @Nullable Object reply, long now) {
     int wanted = Integer.parseInt(RedisText.arg(request, 0).split(" ", -1)[6]);
     if (wanted > Integer.parseInt(RedisText.words(reply).get(3))) {

@@ -75,7 +75,7 @@ final class Progress {
             () -> {
               interrupt();
               try {
-                // After this timeout, the JVM exits without a report.
+                // Ignore a timeout, and let the JVM exit without a report.
                 boolean unused = reported.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -92,7 +92,6 @@ final class Progress {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // The JVM is already shutting down after Ctrl-C.
       return;
     }
   }

@@ -85,7 +85,7 @@ final class RandomChoices {
       chances.putAll(SHORT_TIMES);
     }
     if (kind == WorldType.LIMIT) {
-      // LimitWorld configures its own load limit.
+      // Never choose a random load limit, because LimitWorld configures its own.
       chances.put("CacheBuilder.loadLimit", 0.0);
     } else if (kind == WorldType.TRAFFIC) {
       chances.put("Builder.commandTimeout", 0.5);

@@ -108,7 +108,8 @@ final class ReceiptRules {
             followsDelete,
             !capped && (inDoubt || (setting == ConfirmLoads.AUTO && now < receiptEnds)),
             missing ? confirmingLoads : 0));
-    // A transaction that needs its own load replaces a value that has been stored since its miss.
+    // Allow a load despite a cached value if a transaction must run the method itself. Its result
+    // replaces the value that was stored after its miss.
     boolean replaces = world.shape.updates && RedisText.arg(request, 4).equals("REPLACE_BROKEN");
     if (reply.get(0).equals("GRANTED") && !missing && (!replaces || reply.get(6).endsWith("C"))) {
       confirmingLoads += confirmingLoads < MAX_CONFIRMING_LOADS ? 1 : 0;
@@ -119,7 +120,8 @@ final class ReceiptRules {
   }
 
   private void checkConfirmation(TrafficCall load, StateAtRequest then) {
-    // The key may come into doubt during the load.
+    // Check the whole time since the miss, because the process may learn only during the load that
+    // clients without Paddock delete this key.
     boolean allowed =
         (then.confirmable || load.mayWrite())
             && doubtTracker.mayBeInDoubt(
@@ -150,8 +152,8 @@ final class ReceiptRules {
       deleted = false;
       unconfirmed = load.unconfirmed;
       if (!unconfirmed) {
-        // MAX + 1 mirrors adopted_fill.lua. It keeps confirming off for one more load, so that a
-        // delete by a load that is still running does not start a new series of confirming loads.
+        // At the limit, use MAX + 1, as adopted_fill.lua does. The next load then needs no second
+        // load to confirm it either, so a delete by a still-running load cannot restart the series.
         confirmingLoads =
             then.confirmingLoads == MAX_CONFIRMING_LOADS ? MAX_CONFIRMING_LOADS + 1 : 0;
       }

@@ -36,7 +36,7 @@ final class RefreshRules {
         world.reportViolation(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
       }
     } else if (name.equals("ADOPTED_REVOKE")) {
-      // The refresh evicted its own key, so it may store its result although the value is gone.
+      // Stop checking a refresh that evicted its own key, because it may still store its result.
       expiries.remove(owner(request));
     } else if (name.equals("ADOPTED_FILL") && before == null && after != null) {
       long early = expiries.getOrDefault(owner(request), now) - now;

@@ -19,7 +19,7 @@ final class RollingOutage {
     int holder = random.nextInt(processes);
     int contender = (holder + 1) % processes;
     int first = random.nextInt(servers);
-    // In LeaseOperations, an even amount enables renewal, and a small one gives a short lease.
+    // Acquire a short, renewed lease, which LeaseOperations selects for a small, even amount.
     plan = plan.with(0, Kind.ACQUIRE, holder, 2L * random.nextInt(25), 0);
     plan =
         plan.with(

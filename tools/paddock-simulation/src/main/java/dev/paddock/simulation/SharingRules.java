@@ -121,11 +121,11 @@ final class SharingRules {
   }
 
   private void checkSharedFailure(TrafficCall call, TrafficCall from) {
-    // During a Redis fault, loads may queue without a shortage being recorded.
+    // With a load limit, assume queuing during a Redis fault, when permit shortages go unrecorded.
     boolean queued =
         world.shortages.mayHaveDelayed(call)
             || (world.limit != null && !history.isFaultFree(call.answeredAt));
-    // A caller may leave the queue just as another load ends.
+    // If the call queued, ignore loads that ended just as it left the queue.
     List<TrafficCall> streak =
         timeoutStreak(call, call.answeredAt - (queued ? TOLERANCE_NANOS : 0), false);
     Invariant invariant = queued ? Invariant.I47 : Invariant.I28;
@@ -173,7 +173,7 @@ final class SharingRules {
         continue;
       }
       if (load.loadStatus != LoadStatus.TIMED_OUT) {
-        // Other processes learn of this outcome after a short delay.
+        // In strict mode, drop timeouts that ended before all processes knew this load's outcome.
         streak.removeIf(timeout -> strict && timeout.loadEnd <= load.releasedAt + TOLERANCE_NANOS);
         break;
       }

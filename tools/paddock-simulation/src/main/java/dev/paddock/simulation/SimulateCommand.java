@@ -118,7 +118,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
   static CommandLine commandLine() {
     return new CommandLine(new SimulateCommand())
-        // The launcher script passes --home, and the user may override it.
+        // Allow repeated options, so that the user can override the launcher script's --home.
         .setOverwrittenOptionsAllowed(true)
         .setParameterExceptionHandler(
             (error, args) -> {

@@ -64,8 +64,7 @@ final class TrafficApp {
     this.pod = pod;
     this.caches = caches;
     this.redis = new TrafficConnection(world, pod);
-    // Use the first cache: only an Incident has several, and an Incident makes no puts or
-    // evictions.
+    // Write through the first cache. Only Incident runs have several caches, and they never write.
     this.writes = Coordinator.of(caches.get(0)).writes();
   }
 
@@ -350,7 +349,7 @@ final class TrafficApp {
 
     private CompletableFuture<Boolean> put(@Nullable OpenLoad load, String value) {
       if (hasDeferredPut()) {
-        // The transaction's earlier deferred put will store the same row.
+        // Skip this put, because the transaction's earlier deferred put will store the same row.
         return DONE;
       }
       Transaction transaction = call.transaction;

@@ -27,7 +27,7 @@ final class TrafficReport {
     ERRORS(call -> call.awaitedResult() && call.answer instanceof Throwable ? 1 : 0),
     LATENCY(call -> Math.min(call.cancelledAt, call.answeredAt) - call.start);
 
-    // The functions are stateless.
+    // The enum is still immutable, because these functions are stateless.
     @SuppressWarnings("ImmutableEnumChecker")
     private final ToLongFunction<TrafficCall> of;
 

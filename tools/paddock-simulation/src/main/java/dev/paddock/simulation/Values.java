@@ -129,7 +129,7 @@ final class Values {
         && versionOf(stale) == version
         && !settings.adopted
         && choices.shouldUse("LoadContext.notModified")) {
-      // From here on two loads store this value, each with its own TTL.
+      // Accept any TTL for this value from now on, because two loads store it with their own TTLs.
       expected.put(stale, new Expected(true, 1, Long.MAX_VALUE));
       latestStarts.remove(stale);
       context.notModified();

@@ -79,9 +79,8 @@ final class VersionOracle {
     return certain[0];
   }
 
-  /** Raises the oldest version that any process may read. */
   void raiseMinVersion(WriteStart begun, long certain) {
-    // If Redis was rolled back since the write began, it may have lost the write.
+    // Ignore the write if Redis has been rolled back since it began, because it may be lost.
     if (begun.rollbacks() == rollbacks) {
       minVersion = Math.max(minVersion, certain);
     }

@@ -74,12 +74,12 @@ final class WaitingRules {
       }
       boolean signalled = mayBeWokenByOtherTenant(call, awaited, from);
       if (signalled) {
-        // A caller that another tenant wakes asks for the lease again, with no failures counted.
+        // Reset the count, because a caller woken by another tenant's load starts over.
         failures = 0;
       }
       if (key.otherLoads(call, from - 1, from - 1)
           .anyMatch(load -> load.sharesProcess(call) && load.loadStart > before)) {
-        // The caller may now be waiting for a later load in its own process.
+        // Skip the checks, as the caller may now be waiting for a later load in its own process.
         continue;
       }
       if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
@@ -150,7 +150,6 @@ final class WaitingRules {
     return load.loadStatus == LoadStatus.CANCELLED
         || load.unconfirmed
         || key.mayBeInvalidated(load, load.releasedAt + TOLERANCE_NANOS)
-        // Another tenant cannot use this value, so it has to ask for the lease again.
         || (world.shape.hasTenants && load.loadStatus == LoadStatus.VALUE);
   }
 
@@ -223,7 +222,7 @@ final class WaitingRules {
                     load.releasedAt > now
                         ? holdsLease(load, now)
                         : load.loadStatus == LoadStatus.VALUE && !load.unconfirmed)
-            // Ignore an extra load without the lease, which may start just before the holder's.
+            // Ignore a load that another process may have just started without the lease.
             .filter(
                 load ->
                     load.loadStart < now - TOLERANCE_NANOS
@@ -241,7 +240,8 @@ final class WaitingRules {
 
   /** Returns whether a load certainly holds the lease. If loads overlap, either may have had it. */
   private boolean holdsLease(TrafficCall load, long now) {
-    // A bypassing load may start before the previous load's release has reached Redis.
+    // Look further back for a load that may have skipped waiting, because it can start before the
+    // previous load's lease is released in Redis.
     long from =
         load.loadStart
             - (mayBypass(load) || followsTwoUnusableLoads(load, List.of()) ? TOLERANCE_NANOS : 0);
@@ -344,7 +344,7 @@ final class WaitingRules {
    */
   private void checkHedgeAfterOutage(TrafficCall call) {
     long now = call.loadStart;
-    // The circuit breaker closes within a second and one timeout.
+    // Allow a second plus one command timeout for the circuit breaker to close.
     long answering = history.faultsEnd + SECOND + world.settings.commandTimeout.toNanos();
     if (!call.askedForLease
         && !world.shortages.mayHaveDelayed(call)

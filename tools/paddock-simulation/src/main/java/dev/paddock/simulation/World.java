@@ -101,10 +101,8 @@ abstract class World {
     return true;
   }
 
-  /** Performs an application operation from the plan. */
   abstract void runOperation(Step step);
 
-  /** Injects a fault that is specific to this world. */
   abstract void injectFault(Step step);
 
   /** Returns whether to inject this fault now, or skip it because no guarantee would hold. */
@@ -296,7 +294,7 @@ abstract class World {
         scheduler.after(nanos, () -> servers.get(who).setOutOfMemory(false));
       }
       case FLUSHALL -> {
-        // A read-only replica would reject FLUSHALL.
+        // Skip a read-only replica, which would reject FLUSHALL.
         if (!servers.get(who).isReadOnly()) {
           servers.get(who).flushAll();
           onDataLost(who, false);
@@ -307,7 +305,7 @@ abstract class World {
   }
 
   private void partition(Step step, boolean to, boolean from, long nanos) {
-    // The step's amount selects either one server or all of them.
+    // Cut the process off from one server or from all of them, depending on the step's amount.
     for (int i = 0; i < servers.size(); i++) {
       int server = i;
       if (servers.size() == 1

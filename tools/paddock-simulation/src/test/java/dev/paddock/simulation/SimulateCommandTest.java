@@ -86,7 +86,7 @@ final class SimulateCommandTest {
   void simulate_ctrlC_printsTheReportAndExitsWith130() throws Exception {
     Process process =
         new ProcessBuilder(
-                // A build in the background of a script ignores SIGINT, and so would its children.
+                // Restore SIGINT, which a background build and its child processes ignore.
                 "perl",
                 "-e",
                 "$SIG{INT} = 'DEFAULT'; exec @ARGV",

@@ -206,7 +206,7 @@ final class SimulationTest {
                 || kind == WorldType.CHANGES
                 || traffic;
         there &= (fault != Kind.DATABASE_STALL && fault != Kind.SERVER_STALL) || traffic;
-        // What keeps no record of itself: the order of messages.
+        // Skip REORDER, because reordered messages are not counted.
         if (fault.isFault() && there && fault != Kind.REORDER) {
           assertThat(met).as("faults of the world %s", kind).contains(fault);
         }

@@ -51,7 +51,6 @@ public class HitBenchmark {
     byte @Nullable [] read();
   }
 
-  /** Connects, and stores the value. */
   @Setup
   public void open() {
     byte[] value = new byte[200];
