@@ -37,7 +37,7 @@ final class TrafficConnection extends RedisDeleter {
   private final RedisTransport connection;
 
   TrafficConnection(TrafficWorld world, Pod pod) {
-    // Group deletes by hash slot, because InMemoryRedis rejects scripts that span several slots.
+    // Use cluster mode, because InMemoryRedis rejects scripts that span several slots.
     super(new Server(true));
     this.world = world;
     this.connection = new ProcessConnection(pod.machine, pod.connection());
