@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 record SimulatedKey(
     Cache<?, ?> engine,
     String id,
-    SharingScope reach,
+    SharingScope sharingScope,
     boolean hasMaxWait,
     Function<byte[], @Nullable Found<String>> decoder,
     @Nullable Signals<String> signals,
