@@ -31,7 +31,7 @@ final class RefreshTable {
     /** The time from which a hit may request a refresh. */
     final AtomicLong nextCheckNanos;
 
-    /** Whether {@link #nextCheckNanos} is based on the value's TTL or a backoff, not on a guess. */
+    /** Whether even a hot key must wait until its next check is due. */
     volatile boolean scheduled;
 
     /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_KEY_MIN_HITS}. */

@@ -9,8 +9,8 @@ import dev.paddock.spi.ShortLock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects that the loads of a cache or load limit keep timing out. A load that times out adds its
- * duration to a balance, and any other load subtracts its duration. It counts time instead of
+ * Detects that the loads of a cache or load limit keep timing out. A load that times out raises a
+ * balance, and any other load lowers it, each weighted by its duration. It counts time instead of
  * loads, because a timeout holds a permit for a long time and a refused connection does not.
  * Thread-safe.
  */
@@ -20,7 +20,9 @@ public final class TimeoutBalance {
   /** The cap on {@link #netTimeouts}, so that a recovery is noticed quickly. */
   public static final int MAX_TIMEOUTS = 3;
 
-  /** How long the balance lasts if no other load ends, in multiples of the latest timeout. */
+  /**
+   * If no other load ends, the balance lasts this many times as long as the last timed-out load.
+   */
   private static final int IDLE_EXPIRY_FACTOR = 10;
 
   private static final int RECOVERY_EXPIRY_FACTOR = 2;

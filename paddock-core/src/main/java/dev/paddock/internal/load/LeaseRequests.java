@@ -59,7 +59,7 @@ final class LeaseRequests<K, V> {
   private boolean contended;
 
   /** The {@link UnstoredOutcome} counter when the lease was last found taken, or -1 if unknown. */
-  private long outcomeCounter = -1;
+  private long lastSeenOutcomeCount = -1;
 
   LeaseRequests(FlightTable<K, V> table, StoreKey key) {
     this.table = table;
@@ -189,11 +189,11 @@ final class LeaseRequests<K, V> {
    * #recordHolder}.
    */
   long takeOutcomeDelta(AcquireReply reply) {
-    long before = outcomeCounter;
+    long before = lastSeenOutcomeCount;
     // Do not start counting while this process is still reporting its own failed load to the store,
     // or that failure would be counted twice.
     boolean overtook = before < 0 && table.writer.isReportingOutcome(key);
-    outcomeCounter = isHeld(reply) && !overtook ? reply.tally() : -1;
+    lastSeenOutcomeCount = isHeld(reply) && !overtook ? reply.tally() : -1;
     // Clamp at 0, because older Paddock versions reset the counter when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));
@@ -280,6 +280,6 @@ final class LeaseRequests<K, V> {
   void reset() {
     owner = null;
     releasesSeen = 0;
-    outcomeCounter = -1;
+    lastSeenOutcomeCount = -1;
   }
 }

@@ -12,8 +12,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.springframework.dao.QueryTimeoutException;
 
 /**
- * A database whose running queries share its capacity equally, and time out. With too many of them,
- * none finishes. It has no clock of its own: {@link #advance} passes the time.
+ * A simulated database whose queries share its capacity equally. If too many run together, they all
+ * time out. Time moves only when {@link #advance} is called.
  */
 final class SaturatingSource implements Reader.Source {
   private static final class Query {

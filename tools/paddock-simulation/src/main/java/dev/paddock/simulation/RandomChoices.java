@@ -34,7 +34,7 @@ final class RandomChoices {
           entry("CacheBuilder.renewal", 0.25),
           entry("CacheBuilder.otherwise", 0.7),
           entry("CallOptions.expectMiss", 0.15));
-  private static final Map<String, Double> LOAD_OPTIONS =
+  private static final Map<String, Double> LOAD_OPTION_CHANCES =
       Map.of(
           "CacheBuilder.leaseTime",
           0.5,
@@ -90,7 +90,7 @@ final class RandomChoices {
     } else if (kind == WorldType.TRAFFIC) {
       chances.put("Builder.commandTimeout", 0.5);
     } else if (kind == WorldType.OPTIONS) {
-      chances.putAll(LOAD_OPTIONS);
+      chances.putAll(LOAD_OPTION_CHANCES);
     } else if (kind == WorldType.TAGS) {
       chances.putAll(TAG_OPTIONS);
     } else if (kind == WorldType.EVICTION) {

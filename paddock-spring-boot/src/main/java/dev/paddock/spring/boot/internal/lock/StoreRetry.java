@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Retries one lock operation while the store is failing, for 10 seconds by default. */
 public final class StoreRetry {
   static final Duration RETRY_DELAY = Duration.ofMillis(50);
-  private static final Duration DEFAULT_RETRY_PERIOD = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(10);
 
   private final LongSupplier nanoClock;
   private final long deadlineNanos;
@@ -34,7 +34,7 @@ public final class StoreRetry {
   StoreRetry(Duration waitTime, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     deadlineNanos =
-        nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_RETRY_PERIOD : waitTime).toNanos();
+        nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_RETRY_TIMEOUT : waitTime).toNanos();
   }
 
   Duration remaining() {

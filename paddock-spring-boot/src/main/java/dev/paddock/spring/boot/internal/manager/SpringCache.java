@@ -49,9 +49,9 @@ import org.springframework.cache.support.SimpleValueWrapper;
 /**
  * Adapts a Paddock cache to Spring's {@link Cache} interface.
  *
- * <p>A load that fails or times out throws {@link ValueRetrievalException}. After any other
- * exception, a lenient {@link CacheErrorHandler} would let every caller run the method. A Redis
- * outage does not fail reads.
+ * <p>A load that fails or times out throws {@link ValueRetrievalException}, because a lenient
+ * {@link CacheErrorHandler} would swallow any other type and let every caller run the method. A
+ * Redis outage does not fail reads.
  */
 public final class SpringCache implements Cache, NativeCaching {
   private final String name;

@@ -23,7 +23,7 @@ public final class CallLocal<V> {
 
   /**
    * Runs a task with the given value, and then restores the previous one. It also restores the
-   * {@link WriteIntent}, which is reset by a transaction that ends inside the task.
+   * {@link WriteIntent}, because a transaction that ends inside the task clears it.
    */
   public <T extends @Nullable Object> T callWith(@Nullable V value, Supplier<T> task) {
     V outer = current.get();
