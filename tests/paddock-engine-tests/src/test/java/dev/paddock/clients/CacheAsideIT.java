@@ -126,7 +126,7 @@ final class CacheAsideIT extends ClientSuite {
           () ->
               thread.getState() == Thread.State.WAITING
                   && Arrays.stream(thread.getStackTrace())
-                      .anyMatch(frame -> frame.getMethodName().equals("claim")));
+                      .anyMatch(frame -> frame.getMethodName().equals("loadOrWait")));
       return this;
     }
 
