@@ -93,7 +93,8 @@ final class CacheSettings {
     maybeSetOption("leaseFloor", lease, CacheBuilder::leaseFloor);
     maybeSetOption("leaseCap", choices.millis(800, 3_000), CacheBuilder::leaseCap);
     maybeSetOption("refreshOnCaller", true, CacheBuilder::refreshOnCaller);
-    maybeSetOption("copyValues", true, CacheBuilder::copyValues);
+    // Both values differ from the default. Reusing a draw keeps the regression seeds unchanged.
+    maybeSetOption("copyValues", lease.toMillis() % 2 == 0, CacheBuilder::copyValues);
     maybeSetOption("shareUncachedResults", false, CacheBuilder::shareUncachedResults);
     maybeSetOption(
         "taskDecorator", UnaryOperator.<Runnable>identity(), CacheBuilder::taskDecorator);
