@@ -289,6 +289,8 @@ fi
 # Maven's own JIT compiler would compete with the tests for CPU.
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m ${MAVEN_OPTS:-}"
 [[ "$MAVEN_OPTS ${JAVA_TOOL_OPTIONS:-}" == *+Use*GC* ]] || MAVEN_OPTS+=" -XX:+UseParallelGC"
+# Kotlin's compiler sets these itself, but they can get lost while other modules build beside it.
+MAVEN_OPTS+=" -Didea.plugins.compatible.build=999.SNAPSHOT -Didea.ignore.disabled.plugins=true"
 scratch=$(mktemp -d)
 log=$home/target/test-$tier.log
 step_log=$scratch/step.log
