@@ -32,10 +32,10 @@ final class ServerGenerations {
       Pattern.compile("(?m)^(?:run_id|master_replid|process):(?!0+$)\\w+");
   private static final Pattern CLUSTER = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");
 
-  /** A line of CLUSTER NODES, up to the first slot of that node. */
+  /** Captures the first slot of a node from its line in CLUSTER NODES. */
   private static final Pattern FIRST_SLOT = Pattern.compile(" (?:dis)?connected (\\d{1,5})");
 
-  /** The number of evenly spaced slots to probe if a server hides its shards. */
+  /** How many evenly spaced slots to query if INFO is forbidden and the shards are unknown. */
   private static final int PROBED_SLOTS = 16;
 
   private final RedisTransport transport;

@@ -31,9 +31,6 @@ final class StoreOpening {
 
   private StoreOpening() {}
 
-  /**
-   * Waits up to the connect timeout for the store to open, and closes the transport on giving up.
-   */
   static <S> S open(
       RedisTransport transport,
       StoreOptions options,
@@ -120,7 +117,7 @@ final class StoreOpening {
     return List.copyOf(keys.values());
   }
 
-  /** Starts the clock estimates with the time of the server that has the key. */
+  /** Reads TIME from the server that has the key, as the first sample for {@link ServerClocks}. */
   private static CompletionStage<ServerClocks> readClock(
       RedisTransport transport, Environment environment, byte[] key) {
     long sent = environment.nanoTime();
@@ -137,7 +134,6 @@ final class StoreOpening {
             });
   }
 
-  /** Creates the timeout exception. Connecting may have used part of the timeout already. */
   private static StoreException connectTimeoutException(Duration left) {
     return new StoreException(
         "the Redis store can't be opened: no answer in the remaining "

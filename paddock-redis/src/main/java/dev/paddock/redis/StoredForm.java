@@ -54,7 +54,7 @@ public final class StoredForm {
     LEASE(true),
     /** The last fencing token that was issued for a hash bucket of {@link #LEASE} locks. */
     LEASE_COUNTER(false),
-    /** The last token that an application's key has accepted. */
+    /** The last fencing token that was accepted for a write to one of the application's keys. */
     FENCE(false),
     /** The invalidation timestamp of a tag or a whole cache. */
     BARRIER(true),
@@ -252,7 +252,7 @@ public final class StoredForm {
   }
 
   /**
-   * Lists the scripts for cached values, tag markers, load permits and locks.
+   * Lists the scripts for cached values, tag invalidation, load permits and locks.
    *
    * @return a map from each script's name to the SHA-1 under which a server caches it
    */

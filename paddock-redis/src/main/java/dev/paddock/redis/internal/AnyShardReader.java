@@ -21,8 +21,8 @@ import java.util.function.ObjLongConsumer;
  */
 public final class AnyShardReader {
   /**
-   * Keys for scripts that need none, because proxies route a script by its key. They are in the
-   * first, the last and the middle slot, and are never read or written.
+   * Dummy keys for scripts that need no key, because proxies route a script by its key. They hash
+   * to the first, the last and the middle slot, and are never read or written.
    */
   public static final List<String> ROUTING_KEYS =
       List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
@@ -33,12 +33,7 @@ public final class AnyShardReader {
   private final ObjLongConsumer<Runnable> timer;
   private volatile int preferredShard;
 
-  /**
-   * Creates a reader.
-   *
-   * @param keys a key in each shard to try
-   * @param timer runs a task after a delay in nanoseconds
-   */
+  /** Takes one key for each shard to try, and a timer whose delays are in nanoseconds. */
   public AnyShardReader(List<String> keys, ObjLongConsumer<Runnable> timer) {
     this.keys = keys;
     this.timer = timer;

@@ -33,7 +33,6 @@ public final class Causes {
     }
   }
 
-  /** Returns the first exception of the given type, or null. */
   public static <T extends Throwable> @Nullable T first(List<Throwable> chain, Class<T> type) {
     for (Throwable each : chain) {
       if (type.isInstance(each)) {

@@ -33,7 +33,6 @@ public final class ConnectionPolicy {
     return error.contains("READONLY") || error.startsWith("MASTERDOWN") || isUnauthenticated(error);
   }
 
-  /** Returns whether an error reply means that the credentials are missing, wrong or expired. */
   public static boolean isUnauthenticated(String error) {
     return error.startsWith("NOAUTH") || error.startsWith("WRONGPASS");
   }

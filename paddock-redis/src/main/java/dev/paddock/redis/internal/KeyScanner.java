@@ -9,12 +9,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport that can send SCAN. Behind an endpoint that hides its shards, that command covers all
- * of them, whereas a script sees only one.
+ * A transport that can send SCAN directly. Behind a proxy that hides its shards, a direct SCAN
+ * covers all shards, whereas a SCAN inside a script sees only one.
  */
 public interface KeyScanner {
   /**
-   * Sends SCAN to the primary that has a key.
+   * Sends SCAN to the primary that owns {@code key}.
    *
    * @return the next cursor, followed by the keys; null if this client cannot send the command
    */

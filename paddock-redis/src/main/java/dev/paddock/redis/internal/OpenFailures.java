@@ -55,7 +55,7 @@ public final class OpenFailures {
     this.clientErrors = clientErrors;
   }
 
-  /** Reports an unsuitable server. The text is appended to the server's name. */
+  /** Creates the exception for an unsuitable server. {@code text} follows the server's name. */
   public StoreException unsuitable(String text) {
     return new StoreException(server + text, null, false);
   }
@@ -79,7 +79,7 @@ public final class OpenFailures {
             .filter(each -> errorReply(Causes.of(each)) != null)
             .findFirst()
             .orElse(failures.get(failures.size() - 1));
-    // Keep "Redis Sentinel" in the message: reason() matches it, as in Lettuce's own errors.
+    // The message must contain "Redis Sentinel", as Lettuce's does, because reason() looks for it.
     return new IllegalStateException("no Redis Sentinel answered", cause);
   }
 
@@ -99,7 +99,7 @@ public final class OpenFailures {
         false);
   }
 
-  /** Works like {@link #explain}, for a direct connection to one Sentinel. */
+  /** Works like {@link #explain}, but blames an authentication error on the Sentinel's password. */
   public RuntimeException explainSentinel(Exception failed) {
     String reply = errorReply(Causes.of(failed));
     boolean denied = reply != null && ConnectionPolicy.isUnauthenticated(reply);

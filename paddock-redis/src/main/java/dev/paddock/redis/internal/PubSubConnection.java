@@ -15,14 +15,13 @@ public interface PubSubConnection {
   /** Closes the connection. Idempotent. */
   CompletionStage<?> close();
 
-  /** Opens connections to one server. */
   @FunctionalInterface
   interface Connector {
     /** Starts to connect, without blocking, and later reports {@code opened} or {@code failed}. */
     void connect(Events events);
   }
 
-  /** Receives what happens on one connection, on any thread. */
+  /** Receives the events of one connection. Its methods may be called on any thread. */
   interface Events {
     void opened(PubSubConnection connection);
 

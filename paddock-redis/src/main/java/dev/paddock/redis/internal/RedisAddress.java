@@ -34,7 +34,6 @@ public record RedisAddress(
     int database,
     @Nullable String primary,
     Map<String, String> parameters) {
-  /** The error message for a list of seed nodes with a database number. */
   public static final String CLUSTER_DATABASE_MESSAGE =
       "a cluster has only database 0, except on Valkey 9 with cluster-databases: give a single node there";
 

@@ -42,7 +42,6 @@ public final class RedisUriText {
     return uri.replaceFirst("(?i)^valkey", "redis");
   }
 
-  /** Returns whether this is a Redis, Valkey or Sentinel URI, or a plain {@code host:port}. */
   public static boolean isRedisUri(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, "redis://", 0, 8)
@@ -120,7 +119,6 @@ public final class RedisUriText {
         && authority(normalized(text)).indexOf(',') >= 0;
   }
 
-  /** Returns the hosts and ports, between the last {@code @} and the path or query. */
   private static String authority(String text) {
     int from = text.indexOf("://") + 3;
     return text.substring(Math.max(from, text.lastIndexOf('@') + 1), authorityEnd(text));
@@ -140,7 +138,6 @@ public final class RedisUriText {
     return new IllegalArgumentException("malformed Redis URI: " + what + SYNTAX_HELP);
   }
 
-  /** Formats {@code host:port}, with an IPv6 address in brackets. */
   public static String address(String host, int port) {
     boolean bareIpv6 = host.indexOf(':') >= 0 && !host.startsWith("[");
     return (bareIpv6 ? "[" + host + "]" : host) + ":" + port;

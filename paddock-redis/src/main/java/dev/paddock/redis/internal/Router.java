@@ -60,10 +60,9 @@ public final class Router<N> {
       return 0;
     }
 
-    /** Returns the primary of a slot, or null if none is known. */
     @Nullable N primary(int slot);
 
-    /** Returns the target of a redirect; an empty host is that of the server that replied. */
+    /** Returns the target of a redirect. An empty {@code host} means the host of {@code from}. */
     default N redirectTarget(N from, String host, int port) {
       return from;
     }
@@ -74,10 +73,7 @@ public final class Router<N> {
       return false;
     }
 
-    /**
-     * Returns whether this is a cluster of {@linkplain ServerCheck#isAtLeastVersion7 version 7} or
-     * later.
-     */
+    /** Returns whether this is a cluster that runs Redis 7 or later. */
     default boolean isAtLeastVersion7() {
       return false;
     }
@@ -89,9 +85,9 @@ public final class Router<N> {
     /** Preceded by ASKING. */
     ASKING,
     /**
-     * Preceded by ASKING, and with the script's second key passed as its last argument instead.
+     * Preceded by ASKING, and with the script's second key moved from KEYS to the end of ARGV.
      * During a slot migration, the new primary rejects a two-key command unless both keys exist.
-     * This is safe because the old primary's ASK means that it has neither key.
+     * Hiding a key is safe, because the old primary's ASK means that it has neither key.
      */
     ASKING_ONE_KEY
   }
@@ -114,7 +110,6 @@ public final class Router<N> {
     this.retryBudgetNanos = (long) (commandNanos * RETRY_TIMEOUT_FRACTION);
   }
 
-  /** Sends a command to the server that has the key. */
   public <T extends @Nullable Object> CompletionStage<T> send(byte[] key, Command<N, T> command) {
     return start(servers.slotOf(key), command, false);
   }
@@ -204,7 +199,6 @@ public final class Router<N> {
     return kind == ClusterReply.Kind.ASK || kind == ClusterReply.Kind.TRY_AGAIN;
   }
 
-  /** Returns how many commands are waiting for their next try. */
   public int backingOffCount() {
     return backingOff.size();
   }
@@ -215,7 +209,7 @@ public final class Router<N> {
     backingOff.forEach(Attempt::abort);
   }
 
-  /** One command with its redirects and retries. These never overlap, so it needs no lock. */
+  /** One command with its redirects and retries, which run one at a time and so need no lock. */
   private final class Attempt<T extends @Nullable Object> {
     final CompletableFuture<T> result = new CompletableFuture<>();
     private final int slot;

@@ -24,7 +24,7 @@ public final class ScriptFiles {
   private static final Pattern FIELD =
       Pattern.compile("local ([A-Z_]+) += \\{offset = +(\\d+), length = +(\\d+)}");
 
-  /** The Lua literal for each name, such as {@code NOTE.first}. */
+  /** Maps each field reference, such as {@code NOTE.first}, to its position as a Lua literal. */
   private static final Map<String, String> POSITIONS = positions();
 
   /**

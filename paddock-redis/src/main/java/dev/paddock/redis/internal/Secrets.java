@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Passwords that a credentials provider supplies later are not known here.
  */
 public final class Secrets {
-  /** Replaces any text that contains a password. */
+  /** The message that is shown instead of a text that contains a password. */
   public static final String HIDDEN = "the reason is not shown, because it contains the password";
 
   private final List<String> passwords;
@@ -39,14 +39,13 @@ public final class Secrets {
     return new Secrets(passwords.stream().filter(password -> !password.isEmpty()).toList());
   }
 
-  /** Returns the exception, or null if any part of it contains a password. */
   public @Nullable Throwable unlessItContainsPassword(Throwable thrown) {
     return containsPassword(thrown, Collections.newSetFromMap(new IdentityHashMap<>()))
         ? null
         : thrown;
   }
 
-  /** Describes the exception in one line, or returns {@link #HIDDEN} if that has a password. */
+  /** Describes the exception in one line. A line with a password becomes {@link #HIDDEN}. */
   public String summary(Throwable thrown) {
     Throwable failed = Completions.unwrapAll(thrown);
     String message = failed.getMessage();
@@ -61,7 +60,6 @@ public final class Secrets {
     return redact(text);
   }
 
-  /** Returns the text, or {@link #HIDDEN} if it contains a password. */
   public String redact(String text) {
     return containsPassword(text) ? HIDDEN : text;
   }

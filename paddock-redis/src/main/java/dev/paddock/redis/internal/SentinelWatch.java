@@ -38,7 +38,10 @@ public final class SentinelWatch {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** How long the last answer of a failing Sentinel counts, so that the others can catch up. */
+  /**
+   * How long a Sentinel's last answer stays valid after the Sentinel starts failing. This gives the
+   * other Sentinels time to learn of the primary that it named.
+   */
   private static final long ANSWER_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** A client's connection to one Sentinel. No method blocks or throws. */
@@ -75,7 +78,7 @@ public final class SentinelWatch {
   private boolean switchingPrimary;
   private long answerChangeCount;
 
-  /** Creates a watch for the primary called {@code name}. It owns the Sentinel connections. */
+  /** Creates a watch that owns the Sentinel connections, and closes them in {@link #close}. */
   public SentinelWatch(
       Environment environment,
       String primaryName,
@@ -105,7 +108,6 @@ public final class SentinelWatch {
     serial.execute(() -> this.switchPrimary = move);
   }
 
-  /** Stops polling and closes the connections. */
   public void close() {
     closed = true;
     firstPrimary.cancel(false);
@@ -222,8 +224,8 @@ public final class SentinelWatch {
     }
 
     void poll() {
-      // Read the epoch again after a failure, because the Sentinel may have restarted without its
-      // configuration.
+      // Read the config-epoch again after a failure, because the Sentinel may have restarted
+      // without its configuration.
       Answer known = failing ? null : answer;
       sentinel
           .ask("GET-MASTER-ADDR-BY-NAME", primaryName)
@@ -232,8 +234,9 @@ public final class SentinelWatch {
     }
 
     /**
-     * Adds the configuration epoch from SENTINEL MASTER, unless the primary is unchanged. The
-     * address in that reply is ignored, because it is stale during a failover.
+     * Pairs the primary with its configuration epoch, which is read with SENTINEL MASTER unless
+     * {@code known} names the same primary. The address in that command's reply is ignored, because
+     * it is stale during a failover.
      */
     private CompletionStage<@Nullable Answer> withEpoch(
         @Nullable Host primary, @Nullable Answer known) {

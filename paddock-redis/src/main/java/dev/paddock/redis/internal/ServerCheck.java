@@ -40,9 +40,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
     List<byte[]> call(String... words) throws E;
   }
 
-  /**
-   * Throws a {@link dev.paddock.StoreException} that names the cause if the server is unsuitable.
-   */
+  /** Checks the server, and throws a {@code StoreException} with the reason if it is unsuitable. */
   public static <E extends Exception> ServerCheck run(
       CommandRunner<E> console, OpenFailures failures) throws E {
     String info = replyOrErrorText(console, "INFO", "server");

@@ -18,7 +18,6 @@ public record ServerVersion(String text, int major, int minor) {
   private static final Pattern NUMBERS = Pattern.compile("^(\\d{1,9})\\.(\\d{1,9})");
   private static final Pattern IN_INFO = Pattern.compile("(?m)^redis_version:([^\r\n]*)");
 
-  /** Parses the version at the start of the text. Returns null if there is none. */
   public static @Nullable ServerVersion parse(String text) {
     Matcher numbers = NUMBERS.matcher(text);
     return numbers.find()
@@ -27,7 +26,6 @@ public record ServerVersion(String text, int major, int minor) {
         : null;
   }
 
-  /** Parses the version in a reply to INFO. Returns null if there is none. */
   public static @Nullable ServerVersion inInfo(String info) {
     Matcher line = IN_INFO.matcher(info);
     return line.find() ? parse(line.group(1).trim()) : null;

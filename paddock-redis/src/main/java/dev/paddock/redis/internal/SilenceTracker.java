@@ -62,13 +62,12 @@ public final class SilenceTracker {
     reply.whenComplete((values, error) -> expectedMgetBytes.addAndGet(-bytes));
   }
 
-  /** Returns how many extra timeouts the server gets for the expected size of its replies. */
   public int extraTimeouts() {
     long bytes = expectedMgetBytes.get() + (long) pending.getAsInt() * lastValueBytes;
     return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_TIMEOUT);
   }
 
-  /** Returns how long the server has been silent, minus the extra timeouts. */
+  /** Returns how long the server has been silent, minus the time allowed for large replies. */
   public long silentNanos() {
     long excused = extraTimeouts() * timeoutNanos;
     long now = environment.nanoTime();

@@ -76,7 +76,6 @@ public final class SlotSubscriptions<N> {
     subscriptions.forEach(Subscription::close);
   }
 
-  /** One subscription, on whichever server has its channel. */
   private final class Subscription implements HintSubscription {
     private final byte[] channel;
     private final int slot;
@@ -226,7 +225,6 @@ public final class SlotSubscriptions<N> {
       }
     }
 
-    /** Resubscribes if the slot has a new primary. */
     void followPrimary() {
       N primary = servers.primary(slot);
       if (primary == null) {

@@ -58,7 +58,7 @@ public final class SubscriptionLog {
             + secrets.redact(error));
   }
 
-  /** Logs a failure. {@code inARow} counts consecutive connections that never subscribed. */
+  /** Logs a failure. {@code inARow} counts the failures since the last confirmed subscription. */
   void connectionFailed(@Nullable Throwable cause, int inARow) {
     List<Throwable> chain = cause == null ? List.of() : Causes.of(cause);
     // Do not warn about an outage, which the store already reports.
@@ -78,7 +78,8 @@ public final class SubscriptionLog {
   private boolean isOutage(Throwable cause) {
     return clientErrors.isTimeout(cause)
         || cause instanceof UnknownHostException
-        // Count a failed connect (a subclass) as an outage, but not a reset (SocketException).
+        // A subclass such as ConnectException means that the server is unreachable. A plain
+        // SocketException, such as a connection reset, does not count as an outage.
         || (cause instanceof SocketException && cause.getClass() != SocketException.class);
   }
 

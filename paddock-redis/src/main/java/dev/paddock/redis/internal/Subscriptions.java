@@ -44,7 +44,7 @@ public final class Subscriptions {
     SUBSCRIBING,
     SUBSCRIBED,
     UNSUBSCRIBING,
-    /** The server refused for now, and a timer will try again. */
+    /** The server rejected SUBSCRIBE, and a timer will send it again. */
     REFUSED
   }
 
@@ -64,11 +64,6 @@ public final class Subscriptions {
   private int consecutiveFailures;
   private boolean closed;
 
-  /**
-   * Creates an instance without connecting.
-   *
-   * @param confirmTimeoutNanos how long {@code ready()} waits for the server's confirmation
-   */
   public Subscriptions(
       Environment environment,
       long confirmTimeoutNanos,
@@ -137,10 +132,6 @@ public final class Subscriptions {
     connect();
   }
 
-  /**
-   * Subscribes to a channel that has listeners, and unsubscribes from one that has none. If it is
-   * already subscribed, completes its listeners' {@code ready()} stages.
-   */
   private void reconcile(Topic topic) {
     PubSubConnection connection = null;
     List<Subscription> confirmed = List.of();
@@ -196,7 +187,7 @@ public final class Subscriptions {
     }
   }
 
-  /** Replaces the connection, as after a failover. A connect in progress finishes first. */
+  /** Reconnects, for example after a failover. A pending connection is replaced once it opens. */
   public void reconnect() {
     Session current;
     synchronized (lock) {

@@ -84,7 +84,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
           throw new LockException("Cannot acquire lock " + configuration.getName(), e);
         }
       }
-      // Retries delay the job's start, so delay the end of its lock and of its minimum hold too.
+      // Retries delay the job's start, so move lockAtLeastUntil and lockAtMostUntil by that delay.
       period = first.plus(Duration.between(start, ClockProvider.now()));
     }
   }
@@ -123,7 +123,8 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
         LogFactory.getLog(PaddockLockProvider.class)
             .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
       }
-      // Count from now if the end has passed or is too far off, as ChronoUnit.FOREVER overflows.
+      // Use ShedLock's end times, unless the lock would already have expired or its duration was
+      // capped. ShedLock's end time overflows for a duration such as ChronoUnit.FOREVER.
       if (atMost.equals(configuration.getLockAtMostFor())
           && !timeUntil(configuration.getLockAtMostUntil()).isZero()) {
         return new LockPeriod(

@@ -64,7 +64,7 @@ public final class PaddockLockRegistry
   private final String prefix;
   private final RegistrySettings settings;
 
-  // Each lock references its own key, so an entry is collected only together with its lock.
+  // Each lock holds a strong reference to its map key, so its entry lives as long as the lock.
   private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
   private volatile boolean renewsTimedLocks;
 
@@ -135,7 +135,7 @@ public final class PaddockLockRegistry
   }
 
   /**
-   * Sets a new time to live for the current thread's lock, which may be shorter. A lock that is
+   * Sets a new, possibly shorter, time to live for the current thread's lock. A lock that is
    * renewed automatically stays renewed.
    *
    * @throws IllegalStateException if this thread does not hold the lock or has lost it, or the

@@ -11,7 +11,6 @@ public final class Artifacts {
 
   private Artifacts() {}
 
-  /** Returns whether the adopt artifact is on the class path, and the manager artifact is not. */
   public static boolean adoptsOnly(ClassLoader loader) {
     return loader.getResource(ADOPT_MARKER) != null && loader.getResource(MANAGER_MARKER) == null;
   }

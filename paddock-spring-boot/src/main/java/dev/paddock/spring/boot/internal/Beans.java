@@ -41,9 +41,9 @@ public final class Beans {
   }
 
   /**
-   * Creates a bean eagerly on the startup thread, so that a later call does not have to. Returns
-   * false if that fails, as in a dependency cycle. The caller must then retry once all singletons
-   * exist, when a real failure is reported.
+   * Creates a bean on the startup thread, so that a later call does not have to create it. Returns
+   * false if creation fails, as in a dependency cycle. The caller must then repeat the lookup once
+   * all singletons exist, so that a lasting failure is reported.
    */
   public static boolean tryCreateEagerly(Supplier<?> lookup) {
     try {

@@ -42,7 +42,6 @@ public final class Capabilities {
   /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
   public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS = isPresent(RECENT_LETTUCE_CLASS);
 
-  /** Why Spring's cache interceptor cannot be replaced, or null if it can. */
   public static final @Nullable String INTERCEPTOR_UNSUPPORTED_REASON =
       describeMissingMethod(
               CacheAspectSupport.class,
@@ -54,7 +53,6 @@ public final class Capabilities {
               "doEvict")
           .orElse(null);
 
-  /** Why cache writers cannot be adopted on this Spring version, or null if they can. */
   public static final @Nullable String WRITER_UNSUPPORTED_REASON =
       describeUnknownWriterMethod(RedisCacheWriter.class).orElse(null);
 
@@ -72,7 +70,6 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /** Describes the first cache operation of a writer that Paddock cannot intercept, if any. */
   static Optional<String> describeUnknownWriterMethod(Class<?> writer) {
     Set<String> known =
         Set.of(

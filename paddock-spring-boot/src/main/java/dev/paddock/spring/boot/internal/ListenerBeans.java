@@ -72,7 +72,7 @@ public final class ListenerBeans<L> {
     }
   }
 
-  /** Runs an action as soon as the listeners exist, in order with the events. */
+  /** Runs an action once the listener beans exist, after any events that were buffered earlier. */
   public void whenStarted(Consumer<List<L>> action) {
     List<L> known;
     synchronized (pending) {
@@ -85,7 +85,6 @@ public final class ListenerBeans<L> {
     action.accept(known);
   }
 
-  /** Looks up the listener beans, and delivers the buffered events. */
   public void start() {
     List<L> found = provider.orderedStream().toList();
     while (true) {

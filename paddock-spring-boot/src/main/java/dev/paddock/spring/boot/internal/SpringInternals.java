@@ -109,7 +109,7 @@ public final class SpringInternals {
     return ACCESSIBLE_FIELDS.get(type);
   }
 
-  /** Gives an instance of a subclass the same field values as the source. */
+  /** Copies the accessible fields of {@code source} to {@code copy}, an instance of a subclass. */
   public static void copyFields(Object source, Object copy) throws IllegalAccessException {
     for (Field field : ACCESSIBLE_FIELDS.get(source.getClass())) {
       field.set(copy, field.get(source));
@@ -176,7 +176,6 @@ public final class SpringInternals {
     return size == null ? DEFAULT_SCAN_BATCH_SIZE : size;
   }
 
-  /** Returns whether a writer is the default one, with Spring's own SCAN strategy. */
   public static boolean clearsByScan(RedisCacheWriter writer) {
     return BatchStrategies.scan(1).getClass().isInstance(batchStrategy(writer));
   }

@@ -46,7 +46,7 @@ public final class Workers {
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
-  /** Waits for a task up to the limit, ignoring its outcome, unless this thread must not block. */
+  /** Waits up to the limit for a task to succeed or fail. Never waits on a non-blocking thread. */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
     if (!task.isDone() && !isNonBlockingThread()) {
       task.handle((value, failure) -> true)
@@ -55,7 +55,6 @@ public final class Workers {
     }
   }
 
-  /** Starts a task, turning what it throws into a failed future. */
   public static CompletableFuture<@Nullable Object> start(
       Supplier<CompletableFuture<@Nullable Object>> task) {
     try {

@@ -43,7 +43,8 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         return badRequest("no CacheManager bean returns this cache");
       }
       boolean found = caches.stream().anyMatch(cache -> hasValue(cache, key));
-      // Use evictIfPresent to wait for Redis. Ignore its result, always false in older Spring.
+      // Unlike evict, evictIfPresent always waits for Redis. Ignore its result, because older
+      // Spring versions always return false.
       caches.forEach(cache -> cache.evictIfPresent(key));
       return found
           ? new WebEndpointResponse<>(STATUS_NO_CONTENT)
@@ -66,10 +67,6 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
-  /**
-   * Returns the caches with this name from the Redis managers that already have one. If none does,
-   * asks all Redis managers, which may create it.
-   */
   private List<Cache> caches() {
     List<CacheManager> onRedis =
         Beans.existing(beans, CacheManager.class).stream()

@@ -48,7 +48,6 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder avoidedLoads = new LongAdder();
     private final LongAdder waits = new LongAdder();
 
-    /** The waits that were not wasted: they ended with a value, or were cancelled. */
     private final LongAdder servedOrCancelledWaits = new LongAdder();
 
     private final LongAdder waitNanos = new LongAdder();

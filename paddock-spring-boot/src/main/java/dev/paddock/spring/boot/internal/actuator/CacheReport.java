@@ -42,7 +42,6 @@ record CacheReport(
         .sum();
   }
 
-  /** Returns the notes on unprotected loads and other clients' deletes, by JSON field name. */
   Map<String, String> notes() {
     Map<String, String> notes = new LinkedHashMap<>();
     if (unprotectedLoads() > 0) {

@@ -55,10 +55,10 @@ import org.springframework.lang.Nullable;
  * DELETE /actuator/paddock/{cache}?all=true the whole cache
  * </pre>
  *
- * <p>A cache that does not exist is answered with 404, a request that names none or several of
- * {@code key}, {@code tag} and {@code all} with 400, and 503 means that the store does not answer:
- * the invalidation may or may not have happened, and is to be repeated. Hot keys and the names of
- * locks are user data, and are masked unless the endpoint is exposed by name.
+ * <p>An unknown cache gets 404. A DELETE gets 400 unless it has exactly one of {@code key}, {@code
+ * tag} and {@code all}. It gets 503 if Redis did not confirm the invalidation, and should then be
+ * repeated. Hot keys and lock names are user data, so they are masked unless the endpoint is
+ * exposed by name rather than by a wildcard.
  */
 @WebEndpoint(id = "paddock")
 @SuppressWarnings("deprecation") // Spring Boot 3.5 needs Spring's @Nullable on optional parameters.
@@ -79,7 +79,8 @@ public final class PaddockEndpoint {
     this.hotKeys = hotKeys;
     this.leases = leases;
     this.allowsSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
-    // Show keys only if exposed by name. With "*", adding the dependency would publish them.
+    // Show keys only if the exposure property lists "paddock". Otherwise an application that
+    // exposes "*" would publish its keys just by adding the dependency.
     this.showsKeys =
         Binder.get(beans.getBean("environment", Environment.class))
             .bind("management.endpoints.web.exposure.include", Bindable.listOf(String.class))
@@ -88,7 +89,6 @@ public final class PaddockEndpoint {
             .anyMatch("paddock"::equalsIgnoreCase);
   }
 
-  /** Describes the store, held locks, caches, outboxes, load limits and protected methods. */
   @ReadOperation
   public Map<String, Object> all() {
     PaddockState state = PaddockHealth.combinedState(Protection.engines(beans));
@@ -125,14 +125,13 @@ public final class PaddockEndpoint {
     return all;
   }
 
-  /** Describes one cache. Returns null, and so 404, if the name is unknown. */
+  /** Describes one cache. Returns null for an unknown name, which Spring turns into a 404. */
   @ReadOperation
   public @Nullable Map<String, Object> one(@Selector String cache) {
     CacheReport found = Reports.of(beans, cache);
     return found == null ? null : describe(found);
   }
 
-  /** Switches the protection of all caches in this process. */
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchAll(String protection) {
     if (!allowsSwitch) {
@@ -227,7 +226,7 @@ public final class PaddockEndpoint {
           Map.of("error", "Redis did not confirm the invalidation; try again"),
           WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE);
     } catch (IllegalArgumentException | IllegalStateException | ClassCastException e) {
-      // The tag or key is too long, or the cache has no tags or has a custom key format.
+      // Answer 400: the tag or key is too long, tags are off, or the cache has a custom key format.
       throw new InvalidEndpointRequestException(
           "the invalidation was rejected", String.valueOf(e.getMessage()));
     }

@@ -93,7 +93,6 @@ public record PaddockHealth(String status, Map<String, Object> details) {
     return new PaddockHealth(health.status.equals(UP) ? DEGRADED : health.status, details);
   }
 
-  /** Merges the states of Paddock instances, adding up counts and otherwise taking the worst. */
   static PaddockState combinedState(List<Paddock> engines) {
     return mergeStates(engines.stream().map(Paddock::state).toList());
   }

@@ -32,7 +32,8 @@ final class Reloads {
       if (startNanos - lastLoadEndNanos > 0) {
         return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
-      // This event overlaps the last recorded load, so only note whether a caller waited.
+      // This load or wait overlaps the last recorded load, so it is not a new reload. Only record
+      // whether that load had a waiter.
       return waited && !reloads.isEmpty() && !reloads.get(0).hadWaiters
           ? withNewest(lastLoadEndNanos, new Reload(reloads.get(0).intervalNanos, true), 1)
           : this;
@@ -50,7 +51,10 @@ final class Reloads {
 
   private final LongSupplier clock;
 
-  /** The history of each key that has had a waiter. Racing updates describe the same load. */
+  /**
+   * The history of each key that has had a waiter. Updates are not atomic, which is harmless
+   * because concurrent events for one key describe the same load.
+   */
   private final LruMap<Id, History> historyByKey = new LruMap<>(MAX_KEYS);
 
   Reloads(LongSupplier clock) {

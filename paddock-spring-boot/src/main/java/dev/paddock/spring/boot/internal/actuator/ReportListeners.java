@@ -8,7 +8,10 @@ import dev.paddock.HotKeys;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Registers the cache report's listeners. Imported only if needed, as they run on every call. */
+/**
+ * Registers the listeners that collect data for the cache report. They run on every cache call, so
+ * this class is imported only if the endpoint or the report log is enabled.
+ */
 public final class ReportListeners {
   @Bean
   @ConditionalOnMissingBean

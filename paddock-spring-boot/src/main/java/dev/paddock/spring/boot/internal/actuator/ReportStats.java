@@ -15,7 +15,7 @@ import java.util.Map;
  *
  * @param avoidedLoads misses that another caller's load answered
  * @param avoidableLoads observed loads that protection would have avoided
- * @param wastedWaits waits that did not end with another caller's value
+ * @param wastedWaits waits that ended without another caller's value, excluding cancelled waits
  */
 record ReportStats(
     long calls,
@@ -67,7 +67,6 @@ record ReportStats(
     return Duration.ofNanos(loadNanos / Math.max(1, loads)).truncatedTo(ChronoUnit.MILLIS);
   }
 
-  /** Returns the statistics, keyed by the endpoint's JSON field names. */
   Map<String, Object> describe() {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("calls", calls);

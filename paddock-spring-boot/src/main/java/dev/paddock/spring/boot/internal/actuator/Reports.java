@@ -48,8 +48,9 @@ final class Reports {
   }
 
   /**
-   * Returns the reports by cache name, which is escaped for Paddock's own caches. Renamed caches
-   * are added up under the name in their annotation.
+   * Returns the reports by cache name. Paddock's own caches appear under their {@linkplain
+   * CacheOptions#engineName escaped name}. Caches that a manager derives from one annotation, such
+   * as one for each tenant, are added up under the annotation's cache name.
    */
   static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
     Reports reports = new Reports(beans);
@@ -128,7 +129,8 @@ final class Reports {
       settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
     }
     ProtectionMode mode = protectionSwitch.get(name);
-    // Suggest no TTL for a coordinated cache, because Paddock does not write its values.
+    // Give TTL advice only for a RedisCache whose values expire. Other caches, such as coordinated
+    // ones whose values Paddock does not write, have a null expiry.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;

@@ -39,7 +39,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     }
     ProxyFactory factory = new ProxyFactory(target);
     Class<?> type = target.getClass();
-    // Subclass a custom writer if possible, because applications cast getNativeCache() to it.
+    // Subclass a custom writer if possible, so that getNativeCache() can still be cast to its type.
     factory.setProxyTargetClass(
         !SpringInternals.isDefaultWriter(target)
             && !Modifier.isFinal(type.getModifiers())
@@ -86,7 +86,6 @@ public final class AdoptedWriter implements MethodInterceptor {
     return adopted != null && adopted.bypass() != null;
   }
 
-  /** Returns whether the outbox has to see the values that an adopted writer stores. */
   public static boolean hasOutbox(RedisCacheWriter writer) {
     AdoptedWriter own = of(writer);
     WriterCalls known = own == null ? null : own.binding;

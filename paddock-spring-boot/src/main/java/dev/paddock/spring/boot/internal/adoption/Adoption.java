@@ -120,7 +120,7 @@ public final class Adoption implements AutoCloseable {
         attach(found, writer, store);
       }
     } catch (InvalidPropertyException | StoreException e) {
-      // Let these fail startup. A StoreException gets here only with paddock.require-redis.
+      // Rethrow to fail startup. A StoreException occurs here only if paddock.require-redis is set.
       throw e;
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
       String reason = writer.getClass().getName() + " cannot be adopted: " + explain(e);
@@ -150,7 +150,6 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Describes a failure, adding context to a linkage error, whose message is only a name. */
   private static @Nullable String explain(Throwable failure) {
     return failure instanceof LinkageError
         ? "this version of Spring or of the Redis client lacks something that Paddock needs ("
@@ -202,7 +201,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Binds a writer to a new store after its own has closed. Returns null if none can be opened. */
+  /** Binds a writer whose store has closed to a new store. Returns null if none can be opened. */
   private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = existingStore(factory);
@@ -227,7 +226,7 @@ public final class Adoption implements AutoCloseable {
             () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
   }
 
-  /** Closes the stores of stopped factories, except the outbox's, so that they do not pile up. */
+  /** Closes the stores of stopped factories so that they do not pile up. Keeps outbox stores. */
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
@@ -239,9 +238,10 @@ public final class Adoption implements AutoCloseable {
   }
 
   /**
-   * Returns a factory's store, if it has one. Loads and replays must not pass from one database to
-   * another, so changing a factory's server or database closes its store. An application may do
-   * that for every request, so at most one store per minute is replaced.
+   * Returns a factory's store, or null if a new store must be opened. If the factory's server or
+   * database has changed, this closes the store, so that its loads and replays do not reach the new
+   * database. An application may switch databases on every request, so at most one store per minute
+   * is replaced. In between, the closed store is returned.
    */
   private @Nullable AdoptedStore existingStore(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);
@@ -261,7 +261,7 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  /** Gets or opens a factory's store. Returns null after closing, or if there are too many. */
+  /** Gets or opens a factory's store. Returns null after {@link #close} or at the factory limit. */
   private @Nullable AdoptedStore getOrOpenStore(
       RedisConnectionFactory factory, boolean background) {
     while (!closed) {
@@ -284,7 +284,10 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  /** Opens a store, or returns null after losing a race with another thread. */
+  /**
+   * Opens a store. Returns null if another thread has meanwhile opened it, or has called {@link
+   * #close} or {@link #forEveryStore}.
+   */
   private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
     var observer = onOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);
@@ -334,8 +337,9 @@ public final class Adoption implements AutoCloseable {
   }
 
   /**
-   * Runs an action for each store, including those that are opened later. The function may look up
-   * beans. The consumer that it returns must not, because it may run under the lock.
+   * Runs an action for each open store, and makes it the only action for stores that open later.
+   * The function may look up beans, but the consumer that it returns must not, because the consumer
+   * may run under the lock.
    */
   public void forEveryStore(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
     List<AdoptedStore> open;

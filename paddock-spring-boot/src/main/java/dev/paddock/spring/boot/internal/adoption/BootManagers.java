@@ -14,9 +14,9 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives the cache manager that Spring Boot builds an adoptable writer, so that no final field has
- * to be set. It imports a different configuration for Spring Boot 3 and 4, because the customizer
- * interface has moved.
+ * Wraps the writer of Spring Boot's cache manager while the manager is being built, so that
+ * adoption need not set a final field. Spring Boot 3 and 4 get different configurations, because
+ * the customizer interface has moved.
  */
 public final class BootManagers implements ImportSelector {
   private static final String BOOT_4_CACHE_PACKAGE = "org.springframework.boot.cache.autoconfigure";

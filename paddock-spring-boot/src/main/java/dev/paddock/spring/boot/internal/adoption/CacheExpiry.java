@@ -32,7 +32,7 @@ public final class CacheExpiry {
 
   private CacheExpiry() {}
 
-  /** Returns the TTL that a value would get now, or null if it is unknown or a time-to-idle. */
+  /** Returns the TTL that a value would get now, or null if it is unknown or time-to-idle is on. */
   public static @Nullable Duration of(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
     RedisCache redis = redisCacheBehind(cache, read.cache().name());
@@ -42,7 +42,8 @@ public final class CacheExpiry {
     try {
       return read.cache().timeToLive(read.key(), of(redis.getCacheConfiguration(), key, value));
     } catch (RuntimeException e) {
-      // Ignore a failing TTL function, which may expect a decorator's form of the key or value.
+      // Ignore the failure. The TTL function may expect a key or value that a cache decorator has
+      // transformed, but it was called with the originals.
       return read.cache().timeToLive(read.key(), null);
     }
   }
@@ -72,7 +73,7 @@ public final class CacheExpiry {
 
   public static @Nullable String whyNoEarlyRefresh(
       List<?> managers, String name, AdoptedOptions options) {
-    // Return a reason only if every Redis manager has one, because a method may use any of them.
+    // A method may use any Redis manager, so give a reason only if all of them prevent a refresh.
     List<@Nullable String> obstacles = new ArrayList<>();
     for (Object manager : managers) {
       CacheGraph graph = new CacheGraph(manager);
@@ -108,7 +109,7 @@ public final class CacheExpiry {
         .map(RedisCache::getCacheConfiguration)
         .findAny()
         .orElseGet(
-            // Ignore the defaults of a manager subclass, which may configure its caches otherwise.
+            // Ignore the defaults of a manager subclass, which may not apply them to its caches.
             () ->
                 managers.size() == 1 && managers.get(0).getClass() == RedisCacheManager.class
                     ? SpringInternals.defaultConfiguration(managers.get(0))
