@@ -54,9 +54,9 @@ final class ChangeMessages implements Consumer<byte[]> {
   }
 
   /**
-   * Verifies a published invalidation by reading its timestamp, because the message may come from
-   * another database on the same server. If the read fails, the invalidation is applied anyway,
-   * which at worst causes reloads.
+   * Reads the stored invalidation timestamp to confirm a message. All databases of a server share
+   * its channels, so the message may be about another database. If the read fails, the invalidation
+   * is applied anyway, which at worst causes reloads.
    */
   private void verifyInvalidation(String label, long barrier) {
     StoreKey key =

@@ -19,18 +19,18 @@ final class EntryFormat {
   /*
    * offset  bytes
    *      0      4  "PDK1", magic and version
-   *      5      4  length of the header, decimal; what lies between the fixed part and that length
-   *                is an extension, which a reader that does not know it skips
+   *      5      4  length of the header, decimal; any header bytes after the fixed part are an
+   *                extension, which readers skip if they do not understand it
    *     10      4  flags: V value or N negative; C compressed or -; T tagged or -; reserved, -
    *     15     16  soft expiry, decimal, server ms
    *     32     16  load start, decimal, server ms
    *     49     10  load time, decimal, ms
    *     60     16  epoch, lower-case hexadecimal; all 0 for none
-   *     77     10  seq, decimal
+   *     77     10  sequence number, decimal
    *     88     10  schema version, decimal
    *
-   * The extension of a tagged value begins with the number of its tags, two digits, and the tags,
-   * each after its length in bytes, four digits. Marker versions may follow, with or without tags:
+   * The extension of a tagged value begins with a two-digit tag count. Each tag follows, prefixed
+   * with its four-digit length in bytes. Any value may then have StoredEntry.markerVersions:
    * "M", 16 hexadecimal digits for the cache and for each tag, and a line feed.
    *
    * Fields are followed by one space, the last by a line feed. The scripts (rules.lua) must parse a
@@ -241,7 +241,7 @@ final class EntryFormat {
     return count * VERSION_DIGITS + 2;
   }
 
-  /** Adds the versions of the cache's and tags' invalidation markers, if the header has them. */
+  /** Adds the {@link StoredEntry#markerVersions}, if the header has them. */
   private static StoredEntry withVersions(StoredEntry entry, byte[] bytes, int end) {
     List<String> tags = entry.tags();
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
@@ -257,13 +257,13 @@ final class EntryFormat {
     }
     for (int i = 0; i < versions.length; i++) {
       int from = at + 1 + i * VERSION_DIGITS;
-      // Give a damaged version a value that matches no invalidation marker, which causes a miss.
+      // Read a damaged version as -1. That matches no current version, so the entry is a miss.
       versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
     }
     return entry.withMarkerVersions(List.of(versions));
   }
 
-  /** Parses only the header, for tools. Returns null if Paddock did not write the value. */
+  /** Parses only the header, for tools. Returns null if there is no complete Paddock header. */
   static StoredForm.@Nullable ValueHead parseHeader(byte[] bytes) {
     if (bytes.length < FIXED_HEADER_BYTES
         || bytes[0] != 'P'

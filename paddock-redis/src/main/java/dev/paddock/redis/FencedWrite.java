@@ -129,7 +129,7 @@ public final class FencedWrite {
    * @param key the application's key
    * @param floor the greatest token that is refused; at least 1
    * @return the write, to be sent; rejected if the fence is already higher
-   * @throws IllegalArgumentException if it is less than 1
+   * @throws IllegalArgumentException if the floor is less than 1
    */
   public static FencedWrite raiseFloor(byte[] key, long floor) {
     return new FencedWrite(key, floor, NO_LEASE_ID, "FLOOR", NOTHING, 0);

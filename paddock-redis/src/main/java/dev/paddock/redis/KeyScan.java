@@ -19,8 +19,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans for adopted values or their lease records, one primary at a time. A cursor consists of the
- * primary's first slot and its SCAN cursor. Without a {@link KeyScanner}, SCAN runs in a script.
+ * Scans for adopted values or their lease records, one primary at a time. A cursor holds a slot
+ * that identifies the current primary, and that primary's SCAN cursor. If the transport cannot send
+ * SCAN itself ({@link KeyScanner}), a Lua script runs it.
  */
 record KeyScan(
     RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean scansLeases) {
@@ -105,9 +106,7 @@ record KeyScan(
     return null;
   }
 
-  /**
-   * Strips the prefix from a lease key. The prefix ends with the first closing brace and a colon.
-   */
+  /** Returns the value's key by removing <code>pdk:adopted:{TAG}:</code> from its lease key. */
   private static byte[] valueKey(byte[] lease) {
     return Arrays.copyOfRange(lease, new String(lease, ISO_8859_1).indexOf('}') + 2, lease.length);
   }

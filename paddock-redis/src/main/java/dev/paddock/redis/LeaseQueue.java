@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Receives a lock's release notifications, and wakes this process by its position in the queue. */
+/** Wakes this process when a lock is released, after a delay that depends on its queue position. */
 final class LeaseQueue implements HintSubscription {
   /*
    * A release publishes the queue of waiting processes. The first one requests the lock right away.
@@ -25,8 +25,8 @@ final class LeaseQueue implements HintSubscription {
    * and further notifications do not restart its delay, since it is not moving up.
    *
    * A woken process sends the rest of the queue with its next request. The server stores it in the
-   * new lease, even if another process has won. If the queue is lost with a process or a request,
-   * later requests rebuild it.
+   * new lease, even if another process has won. If a crash or a lost request drops the queue, later
+   * requests rebuild it.
    */
   static final int ENTRY_LENGTH = 9;
 
@@ -42,8 +42,8 @@ final class LeaseQueue implements HintSubscription {
 
   private final ShortLock lock = new ShortLock();
 
-  // Guarded by the lock. Both strings list this process and the waiters behind it. queueToSend goes
-  // out with the next request, and queueAfterDelay is appended to it when the wake-up delay ends.
+  // These fields are guarded by the lock. Both strings list this process and the waiters behind it.
+  // The next acquire sends queueToSend. queueAfterDelay is merged into it when the delay ends.
   private String queueToSend = "";
   private String queueAfterDelay = "";
   private boolean wakeUpPending;
@@ -85,7 +85,7 @@ final class LeaseQueue implements HintSubscription {
         return;
       }
       if (at == 0) {
-        // This process is first in the queue, so wake it now. Keep known waiters ahead of new ones.
+        // This process is first, so wake it now. Newly reported waiters go behind the known ones.
         queueToSend = merge(queueToSend, queue);
         queueAfterDelay = "";
         wakeUpPending = false;
@@ -107,7 +107,6 @@ final class LeaseQueue implements HintSubscription {
     wakeUp.run();
   }
 
-  /** Appends one queue to another, skipping duplicates. */
   private static String merge(String front, String behind) {
     StringBuilder queue = new StringBuilder(front);
     for (int i = 0; i + ENTRY_LENGTH <= behind.length(); i += ENTRY_LENGTH) {
@@ -119,7 +118,7 @@ final class LeaseQueue implements HintSubscription {
     return queue.toString();
   }
 
-  /** Starts the timer unless it is running. It rechecks the due time when it fires. */
+  /** Starts the timer unless it is running. If it fires too early, onTimer starts it again. */
   private void startTimer() {
     if (timer == NO_TIMER) {
       try {
@@ -152,8 +151,8 @@ final class LeaseQueue implements HintSubscription {
   }
 
   /**
-   * Removes and returns the waiting processes to send with the next acquire. The result is empty
-   * unless a release has woken this process.
+   * Removes and returns the list of waiting processes, which the next acquire passes back to Redis.
+   * The list is empty unless a release has woken this process.
    */
   String takeQueue() {
     lock.lock();

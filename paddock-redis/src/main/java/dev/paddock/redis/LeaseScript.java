@@ -28,7 +28,7 @@ enum LeaseScript {
     this.text = text;
   }
 
-  /** Reads the scripts from the class path now, so that an I/O thread does not have to. */
+  /** Initializes this class, so that the script files are not read later on an I/O thread. */
   static void load() {}
 
   ScriptText text() {

@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes change notifications that a script could not publish itself. Where PUBLISH is sharded,
- * a script can only reach channels in the slot of its own keys.
+ * Publishes change notifications that a script could not publish itself. On servers that shard even
+ * plain PUBLISH, a script can only reach channels in the slot of its own keys.
  */
 final class NotificationRelay {
   private static final System.Logger log =
@@ -31,7 +31,7 @@ final class NotificationRelay {
   private final RedisTransport transport;
   private final Environment environment;
 
-  /** When the server last rejected a publish, for example by its ACL, for each cache's channel. */
+  /** For each channel, the nanoTime when Redis last rejected a PUBLISH, as an ACL may do. */
   private final Map<ByteBuffer, Long> refusedAt = new ConcurrentHashMap<>();
 
   NotificationRelay(RedisTransport transport, Environment environment) {

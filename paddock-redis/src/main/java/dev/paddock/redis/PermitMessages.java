@@ -69,8 +69,8 @@ final class PermitMessages {
   }
 
   /**
-   * Parses a notification, which has the process count and the IDs of the processes that should
-   * report their permits. Any other message makes every process report.
+   * Tells the listener how many processes share the load limit, and whether this process should
+   * report its permits. It should if the message lists its ID, or has no process count.
    */
   static void deliver(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);

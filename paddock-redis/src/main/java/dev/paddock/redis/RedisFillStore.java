@@ -63,10 +63,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Clocks.</b> The store estimates each server's time with the monotonic clock, so this
  * process's wall clock does not matter, even if it jumps. If a server's clock jumps, the store
- * notices with the next reply. A jump forward expires values and leases early. A jump back makes
- * values and the hold-off after an invalidation last longer, and ends existing leases. While it is
- * in use, the store runs one timer, which asks for the time of any server whose replies have not
- * included it. An idle store has no timer.
+ * notices with the next reply that includes the time. A jump forward expires values and leases
+ * early. A jump back makes values and the hold-off after an invalidation last longer, and ends
+ * existing leases. While it is in use, the store runs one timer, which asks for the time of any
+ * server whose replies have not included it. An idle store has no timer.
  */
 public final class RedisFillStore implements FillStore {
   static final ScriptText PERMITS =
@@ -127,7 +127,7 @@ public final class RedisFillStore implements FillStore {
   }
 
   /**
-   * Opens a store without blocking. Use it on threads that must not wait, and in virtual time.
+   * Opens a store without blocking. Use it on threads that must not wait, and in simulations.
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed

@@ -146,7 +146,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Opens a store without blocking. Use it on threads that must not wait, and in virtual time.
+   * Opens a store without blocking. Use it on threads that must not wait, and in simulations.
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed
@@ -376,8 +376,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[][] keys = LeaseKeys.leaseOnly(name);
     Supplier<CompletionStage<Boolean>> command =
         () -> call(script, "RELEASE", name, keys, args, found);
-    // Skip ResentReleaseGuard if this store has never requested a lease, as in a tool that only
-    // releases. Its first connection to a cluster node would look like a reconnect.
+    // Skip the guard if this store has never requested a lease, as in a tool that only releases.
+    // The guard would mistake the store's first connection to a cluster node for a reconnect.
     return hasRequestedLease
         ? ResentReleaseGuard.send(transport, keys[0], name, command, Boolean::booleanValue)
         : command.get();

@@ -36,7 +36,7 @@ final class RedisMarkerStore implements MarkerStore {
     this.closed = closed;
   }
 
-  /** Reads the scripts from the class path, so that a client's I/O thread does not have to. */
+  /** Initializes this class, so that the script files are not read later on an I/O thread. */
   static void load() {}
 
   private static ScriptText script(String name) {
@@ -97,8 +97,8 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   /**
-   * Returns the key of a marker's log, in the marker's cluster slot. The slot's hash tag is
-   * appended to the marker's key, or prepended if braces in that key would select another slot.
+   * Returns the key of the log of tag invalidations, which must be in the {@link Marker}'s slot. It
+   * is the marker's key with a hash tag appended, or prepended if appending gives the wrong slot.
    */
   private static byte[] logKey(byte[] marker) {
     byte[] inFront = ValueForm.NATIVE.leaseKey(marker);

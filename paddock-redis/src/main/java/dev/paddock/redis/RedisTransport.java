@@ -114,7 +114,7 @@ public interface RedisTransport {
 
   /**
    * Identifies the server that holds a key, as far as the transport knows. Paddock uses it to track
-   * each server's clock separately.
+   * each server's clock separately. Lock stores also treat a changed result as a reconnect.
    *
    * @return an object that is equal for all keys of one server
    */

@@ -42,11 +42,11 @@ final class RedlockAcquire {
    * A's lease was gone. By then n's counter was at least A's token, so its vote for B was greater.
    * B's token is at least that vote, because n refuses to commit a lower one. So the tokens differ.
    * If A returned before B began, n cannot have seen B first, so A's token is the smaller. This
-   * needs no clock, but n must remember its counter. The epoch key detects a server that has lost
-   * its data, and such a server answers AMNESIA.
+   * needs no clock, but n must remember its counter. A server that has lost its data notices that
+   * from its epoch record (see RedlockKeys), and answers AMNESIA.
    *
    * Only a server whose vote was still pending when the token was chosen can answer BEHIND. Such
-   * servers get the COMMIT too, behind their ACQUIRE, but the attempt does not wait for them. So a
+   * servers get the COMMIT too, after their ACQUIRE, but the attempt does not wait for them. So a
    * slow server costs at most one timeout, and only while its vote could be decisive.
    *
    * The engine measures the lease's validity from before the first request.

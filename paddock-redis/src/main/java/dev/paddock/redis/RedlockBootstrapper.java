@@ -24,13 +24,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Lets Redlock servers vote at their first start, or after a majority has lost its data. */
+/** Enables voting on Redlock servers that are new, or after a majority has lost its data. */
 final class RedlockBootstrapper {
   /*
    * MEMORY_LOST polls each reachable server until every lease that it may have forgotten has
    * expired. It then raises each counter to the maximum over all servers, and at least to the
-   * latest server time in microseconds. Tokens start from that clock and grow more slowly than it.
-   * NEW_SERVERS skips the wait, but requires that all servers answer and that none has a counter.
+   * latest server time in microseconds. That exceeds any forgotten token, because counters start
+   * from the clock and grow more slowly than it does. NEW_SERVERS skips the wait, but requires that
+   * all servers answer and that none has a counter.
    *
    * If a majority already votes, nothing is done, because the others are readmitted automatically.
    */

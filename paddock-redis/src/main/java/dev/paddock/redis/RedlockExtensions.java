@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class RedlockExtensions {
   private final RedlockGroup group;
 
-  /** The latest extension of each owner, until all servers have answered or the owner releases. */
+  /** Each owner's extension in progress. A release removes it, so the lease is not restored. */
   private final Map<String, Extension> extensionsByOwner = new ConcurrentHashMap<>();
 
   private volatile String holder = "";
@@ -36,7 +36,7 @@ final class RedlockExtensions {
     this.group = group;
   }
 
-  /** Sets the holder description for restored leases. All leases of this store share it. */
+  /** Sets the holder name to write into restored leases. It is the same for the whole store. */
   void setHolder(String label) {
     holder = label;
   }
@@ -66,8 +66,8 @@ final class RedlockExtensions {
   }
 
   /**
-   * Sets the TTL of a lease that was released before its minimum hold ended. The TTL may exceed the
-   * group's maximum lease time, because the holder no longer relies on the lease.
+   * Sets the TTL of a released lease, so that the lock stays taken for its minimum hold time. The
+   * TTL may exceed the group's longest lease, because the holder no longer relies on the lease.
    */
   CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     byte[][] keys = RedlockKeys.of(name);

@@ -118,10 +118,7 @@ final class RedlockGroup {
     return servers.stream().map(RedlockServer::toString).collect(Collectors.joining(","));
   }
 
-  /**
-   * Reads a server's time, run ID and voting status, and records any misconfiguration as its {@link
-   * RedlockServer#misconfiguration}.
-   */
+  /** Reads a server's status, and records its run ID and any misconfiguration. */
   CompletionStage<Status> checkStatus(RedlockServer server) {
     return server
         .syncClock()

@@ -147,7 +147,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
   /**
    * Opens a store for tools that inspect leases or release one by its owner. It opens even without
-   * a majority, and {@link #inspect} reports each server's problem. It readmits no server.
+   * a majority, and {@link #inspect} reports each server's problem. Opening it does not start the
+   * periodic checks that let restarted servers vote again.
    *
    * @param nodes 3 to 31 independent servers; they are closed with the store, or if opening fails
    * @param leaseTimeMax the longest lease of the group, 10 ms to 1 day; with any other value, the
@@ -304,8 +305,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Allows two command timeouts plus a margin: one for the votes, and one to commit the token or
-   * resolve a split vote.
+   * Returns how long to wait for this store: one command timeout for the votes, another to commit
+   * the token or resolve a split vote, and a small margin.
    */
   @Override
   public Duration patience(Duration commandTimeout) {
@@ -322,8 +323,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Rejects a lease above the group's maximum. A restarted server abstains only for that long, so
-   * it could otherwise vote while a lease that it forgot is still valid.
+   * Rejects a lease time above the group's maximum. A restarted server votes again once that
+   * maximum has passed, when a longer lease that it has forgotten could still be valid.
    */
   private void checkLeaseTime(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.leaseMillisMax()) {
@@ -382,7 +383,6 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : new Inspector(name).start();
   }
 
-  /** Collects a lock's state from every server. */
   private final class Inspector implements RedlockRound.Listener<Inspection> {
     private final String name;
     private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
@@ -457,7 +457,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Map<String, Integer> owners = new HashMap<>();
       int heard = 0;
       for (LeaseInspection.Node node : all) {
-        // Do not count servers with an error. One that lost its data may have forgotten a lease.
+        // Count only healthy servers, because a server that lost its data may have forgotten a
+        // lease.
         heard += node.error() == null ? 1 : 0;
         if (node.owner() != null) {
           owners.merge(node.owner(), 1, Integer::sum);

@@ -47,8 +47,8 @@ final class RedlockMonitor {
   private static final long RETRY_MILLIS = 1_000;
   private static final long EARLY_CHECK_INTERVAL_MILLIS = 100;
 
-  // The minimum delay between checks of a restarted server. Its uptime is in whole seconds, so it
-  // may report the same short wait for a whole second.
+  // The minimum delay between checks of a restarted server. The server computes its remaining wait
+  // from an uptime in whole seconds, so it may report "a few ms left" for a whole second.
   private static final long MIN_WAIT_MILLIS = 250;
 
   private final RedlockGroup group;
@@ -71,7 +71,7 @@ final class RedlockMonitor {
     serverMonitors.forEach(watch -> watch.serial.execute(() -> watch.schedule(0)));
   }
 
-  /** Checks a server that lost its data, unless it was just checked or old leases must expire. */
+  /** Checks a server now, unless it was just checked or is waiting for old leases to expire. */
   void checkSoon(RedlockServer server) {
     serverMonitors.get(server.index()).checkSoon();
   }
@@ -152,9 +152,7 @@ final class RedlockMonitor {
       return millis + (long) (millis / 4.0 * group.randomUnit());
     }
 
-    /**
-     * Tries to readmit a server that lost its data. Returns the milliseconds until the next check.
-     */
+    /** Readmits the server if necessary and safe. Returns the delay in ms until the next check. */
     private CompletionStage<Long> onStatus(Status status) {
       if (status.votingStatus() != VotingStatus.AMNESIA || server.misconfiguration() != null) {
         return CompletableFuture.completedFuture(checkIntervalMillis);
@@ -199,7 +197,7 @@ final class RedlockMonitor {
     return all.toArray(new byte[0][]);
   }
 
-  /** Collects the greatest value of each counter from a majority of voting servers. */
+  /** Collects each counter's greatest value from voting servers that form a group majority. */
   private final class CounterCollector {
     private final RedlockServer excluded;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
@@ -233,7 +231,7 @@ final class RedlockMonitor {
                   mergeGreatest(greatestByBucket, counters.all());
                 }
                 if (votingServers >= group.majority()) {
-                  // Use a sorted copy, because the order of Map.copyOf differs between JVMs.
+                  // Copy into a TreeMap, so that the counters are sent in a deterministic order.
                   result.complete(new TreeMap<>(greatestByBucket));
                 } else if (answers == others.size()) {
                   result.completeExceptionally(

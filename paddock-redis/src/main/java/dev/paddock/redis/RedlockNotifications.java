@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the release notifications of all servers into one callback per release. The callback runs
- * once a majority has sent a notification. A server that knows of no waiter sends none, so without
- * a majority it runs 10 to 30 ms after the first one. The delays are random, so that waiting
- * processes do not ask together and split the vote.
+ * within 4 ms once a majority has sent a notification. That may never happen, because a server that
+ * knows of no waiter sends none. The callback then runs 10 to 30 ms after the first notification.
+ * Both delays are random, so that waiting processes do not ask together and split the vote.
  */
 final class RedlockNotifications implements HintSubscription {
   private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -116,7 +116,8 @@ final class RedlockNotifications implements HintSubscription {
       return;
     }
     forwardedReleases = Arrays.stream(countsByServer).max().orElse(0);
-    // Advance the counts of servers that missed releases, or they would lag forever.
+    // Catch up the counts of servers that missed a release. Otherwise, their future notifications
+    // would all be ignored as duplicates.
     for (int i = 0; i < countsByServer.length; i++) {
       countsByServer[i] = Math.max(countsByServer[i], forwardedReleases - 1);
     }

@@ -12,12 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
+/** Releases a lease on all servers. See {@link RedlockLeaseStore#release} for the result. */
 final class RedlockRelease implements RedlockRound.Listener<Boolean> {
-  /*
-   * The result is true once a majority has released the lease, and false once a majority reports
-   * that this owner does not hold it. Without either majority, the outcome is unknown. In every
-   * case, the release is retried in the background on the servers that did not answer.
-   */
   private final RedlockGroup group;
   private final RedlockCleanup cleanup;
   private final String name;

@@ -49,9 +49,7 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  /**
-   * A server's reply to the chosen fencing token. OK and BEHIND carry the token that it now has.
-   */
+  /** A server's reply to COMMIT. OK and BEHIND carry the lease's fencing token on that server. */
   record Commit(CommitStatus status, long token) {}
 
   static Commit commit(List<byte[]> reply) throws MalformedReply {
@@ -59,7 +57,6 @@ final class RedlockReplies {
     return new Commit(LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
   }
 
-  /** The state of a lock on one server, and whether that server votes. */
   record Inspection(LeaseReplies.Inspection lease, VotingStatus votingStatus) {}
 
   static Inspection inspection(List<byte[]> reply) throws MalformedReply {
@@ -69,7 +66,7 @@ final class RedlockReplies {
         LeaseReplies.status(reply.subList(6, 7), VotingStatus.class));
   }
 
-  /** The state that decides whether a server's votes count. Unreported strings are empty. */
+  /** A server's voting status and settings. A string is empty if Redis did not report it. */
   record Status(VotingStatus votingStatus, String runId, String mode, String evictionPolicy) {}
 
   static Status status(List<byte[]> reply) throws MalformedReply {

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class RedlockRound<T> {
   /** Receives the results of a round, one at a time, on the round's {@link Serial}. */
   interface Listener<T> {
-    /** Receives a server's result, which is either a reply or an error. */
     void onResult(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
 
     /** Receives a reply that arrived after the timeout or the end of the round. */
@@ -110,7 +109,6 @@ final class RedlockRound<T> {
     }
   }
 
-  /** Stops waiting for replies. */
   void end() {
     ended = true;
     Arrays.fill(pending, false);

@@ -62,7 +62,6 @@ final class RedlockServer {
     return misconfiguration;
   }
 
-  /** Returns whether the server is disqualified because it belongs to another group. */
   boolean isInOtherGroup() {
     return inOtherGroup;
   }
@@ -72,7 +71,7 @@ final class RedlockServer {
     misconfiguration = why;
   }
 
-  /** Reads the server's time unless it is already known. All other requests need it. */
+  /** Reads the server's time unless it is already known. No script can be called before that. */
   CompletionStage<Void> syncClock() {
     if (connectedState.get() != null) {
       return CompletableFuture.completedFuture(null);

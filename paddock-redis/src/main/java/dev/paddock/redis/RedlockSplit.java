@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Resolves a split vote: a majority of the servers voted, but no owner won a majority.
  *
- * <p>A plain HELD reply makes a scheduled job skip its run, so it is given only if another owner
- * appears to hold the lock. Otherwise the reply also has {@code contested} set, and the engine
- * retries. Marking granted leases on the servers would distinguish holders from contenders, but
+ * <p>Unless another owner appears to hold the lock, the reply is marked {@code contested}, and the
+ * engine retries. Replying just HELD would make a scheduled job skip its run although the lock is
+ * free. The servers cannot tell a holder from a contender, because recording the winner on them
  * would cost every acquire another round trip.
  */
 final class RedlockSplit {
@@ -75,8 +75,8 @@ final class RedlockSplit {
    * Releases this attempt's lease, and then checks whether another owner holds the lock.
    *
    * @param roundTripNanos how long the slowest vote took
-   * @return true if one appears to, and otherwise false after the retry delay; the stage never
-   *     fails
+   * @return true if another owner appears to hold it. Otherwise, or if a release failed, the stage
+   *     completes with false after the retry delay. It never fails.
    */
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
@@ -143,7 +143,6 @@ final class RedlockSplit {
     return group.withTimeout(deadlineNanos - group.environment().nanoTime(), server, stage);
   }
 
-  /** Asks the servers concurrently, and counts those for which the answer is true. */
   private static CompletionStage<Integer> countMatching(
       List<RedlockServer> servers, Function<RedlockServer, CompletionStage<Boolean>> ask) {
     CompletionStage<Integer> sum = completed(0);

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the servers of a Redlock at startup. Once a majority has answered, it waits for the others
- * only until one command timeout has passed, unless {@code waitForAll} is set.
+ * Checks the servers of a Redlock at startup. If a majority has answered, it gives up on the others
+ * one command timeout after the start. With {@code waitForAll}, it waits for the full timeout.
  */
 final class RedlockStartup implements RedlockRound.Listener<Status> {
   private final RedlockGroup group;
@@ -36,12 +36,6 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
     this(group, timeout, true, false);
   }
 
-  /**
-   * Creates the check.
-   *
-   * @param rejectOtherGroups whether to fail if a server belongs to another group
-   * @param waitForAll whether to wait the full timeout for every server
-   */
   RedlockStartup(
       RedlockGroup group, Duration timeout, boolean rejectOtherGroups, boolean waitForAll) {
     this.group = group;

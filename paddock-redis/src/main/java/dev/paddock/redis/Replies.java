@@ -30,9 +30,9 @@ final class Replies {
   private static final int MICROS_DIGITS = 6;
 
   /**
-   * Matches a field of the GET_OR_ACQUIRE reply: U if the stored value is unreadable, then
-   * optionally {@link AcquireReply#note} and its age, {@link AcquireReply#tally}, and the reason
-   * for the load.
+   * Matches the details field of a GET_OR_ACQUIRE reply. It starts with U if the stored value is
+   * unreadable. Three optional parts follow: the running load's status ({@link AcquireReply#note})
+   * and its age, the outcomes of ended loads ({@link AcquireReply#tally}), and the reason to load.
    */
   private static final Pattern ACQUIRE_DETAILS =
       Pattern.compile("[U-](?:([0-9]{16})([0-9]{16}))?(?:T([0-9]{16}))?([DXC]?)");
@@ -203,7 +203,6 @@ final class Replies {
     throw new MalformedReply("its status is unknown");
   }
 
-  /** Reads the next field and skips the space after it. */
   private byte[] nextField(int most, String otherwise) throws MalformedReply {
     int from = position;
     int end = from;

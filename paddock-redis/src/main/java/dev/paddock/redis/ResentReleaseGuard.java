@@ -17,8 +17,9 @@ final class ResentReleaseGuard {
   private ResentReleaseGuard() {}
 
   /**
-   * Sends a command that ends a lease. If it does not find the lease and the connection has changed
-   * in the meantime, it fails with an unknown outcome.
+   * Sends a command that ends a lease. If the lease is gone and the client has reconnected since
+   * sending, the stage fails with an unknown outcome, because a first copy may have ended the
+   * lease.
    */
   static <T> CompletionStage<T> send(
       RedisTransport transport,

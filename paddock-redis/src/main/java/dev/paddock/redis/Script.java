@@ -23,7 +23,7 @@ enum Script {
   @SuppressWarnings("ImmutableEnumChecker")
   private final ScriptText text = ScriptText.withRules(List.of("common"), List.of("rules"), name());
 
-  /** Reads the scripts from the class path now, so that an I/O thread does not have to. */
+  /** Initializes this class, so that the script files are not read later on an I/O thread. */
   static void load() {}
 
   ScriptText text() {

@@ -29,7 +29,7 @@ final class ScriptArguments {
   }
 
   /** Encodes owner, epoch and sequence number, which are the first fields of a lease record. */
-  @SuppressWarnings("deprecation") // This getBytes copies ASCII without an encoder.
+  @SuppressWarnings("deprecation") // The deprecated getBytes copies ASCII without an encoder.
   static byte[] leaseIdentity(String owner, long epoch, long seq) {
     if (owner.length() != 32) {
       throw new IllegalArgumentException("owner must have 32 hexadecimal digits, is " + owner);
@@ -44,8 +44,8 @@ final class ScriptArguments {
   }
 
   /**
-   * Encodes a {@link dev.paddock.spi.AcquireRequest#note} and, unless the epoch is 0, the lease to
-   * take over.
+   * Encodes the load status to store with a lease ({@link dev.paddock.spi.AcquireRequest#note}). A
+   * nonzero {@code epoch} and its {@code seq} identify a lease that the request takes over.
    */
   static byte[] note(long note, long epoch, long seq) {
     byte[] text = new byte[epoch == 0 ? 17 : 43];

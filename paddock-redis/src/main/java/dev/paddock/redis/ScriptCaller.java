@@ -26,8 +26,8 @@ final class ScriptCaller {
   }
 
   /**
-   * Publishes the notification that a script appended to its reply because it could not publish it
-   * itself, if any. Returns the rest of the reply.
+   * Publishes any notification that is appended to a reply, and returns the rest of the reply. A
+   * script appends its notification if its own PUBLISH has failed.
    */
   @Nullable List<byte[]> relayNotification(@Nullable List<byte[]> reply) {
     if (reply == null || reply.size() != 3) {

@@ -30,7 +30,7 @@ final class ScriptText {
     sha1 = sha1(text);
   }
 
-  /** Reads a script and prepends the preludes. File names are given without ".lua". */
+  /** Reads a script and prepends the shared files in {@code preludes}. Names omit ".lua". */
   static ScriptText of(List<String> preludes, String script) {
     return new ScriptText(preludes, null, script);
   }
@@ -44,7 +44,7 @@ final class ScriptText {
    * Assembles a script from the prelude and its own text.
    *
    * @param rules the text that replaces the line "-- rules.lua"; null if there is no such line
-   * @throws IllegalStateException unless that line occurs once with rules, and never without
+   * @throws IllegalStateException unless that line occurs once, or not at all if rules is null
    */
   static String assemble(String prelude, @Nullable String rules, String own) {
     int line = own.indexOf(RULES_PLACEHOLDER);
@@ -65,7 +65,6 @@ final class ScriptText {
     return text;
   }
 
-  /** Returns the SHA-1 of the whole script, the name under which the server caches it. */
   String sha1() {
     return sha1;
   }

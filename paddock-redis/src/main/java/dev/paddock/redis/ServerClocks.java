@@ -32,8 +32,8 @@ final class ServerClocks {
    * reported it lately. One timer serves all servers. It stops after an idle period, and the next
    * use restarts it.
    *
-   * A use sets `used` and then reads `armed`, while the timer clears `armed` and then reads `used`.
-   * At least one sees the other's write, so a server in use always has a timer.
+   * markInUse sets `used` and then reads `timerRunning`, while the timer clears `timerRunning` and
+   * then reads `used`. At least one sees the other's write, so a server in use always has a timer.
    */
   static final long SYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
   static final long SYNC_ON_USE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -88,7 +88,7 @@ final class ServerClocks {
   }
 
   private void addSample(Object server, byte[] key, Sample sample) {
-    // Drop the sample if the key has moved to another server, since either may have sent it.
+    // Drop the sample if the key has moved meanwhile, because it is unclear which server replied.
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
     }

@@ -61,8 +61,8 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   /**
    * Initializes the servers, at the first start or after a majority has lost its data. Does nothing
    * if a majority already votes. Call it from an operator's tool or an installer, never from each
-   * process, because it asserts that no lease unknown to the servers is held. Blocks until it is
-   * done.
+   * process, because the caller vouches that nobody holds a lease that the servers have forgotten.
+   * Blocks until it is done.
    *
    * @param occasion determines whether to wait for earlier leases to expire
    * @throws IllegalArgumentException if the number of servers or the longest lease is out of range,
@@ -92,8 +92,8 @@ public final class LettuceRedlock implements LeaseStoreFactory {
    * Returns a factory for diagnostics, which opens even without a voting majority. {@link
    * LeaseLock#inspect} then reports the state of each server.
    *
-   * @return a factory whose locks still need a majority to grant a lease, and never readmit a
-   *     server
+   * @return a factory of {@linkplain RedlockLeaseStore#openToInspect inspection stores}, which
+   *     still need a majority to grant a lease
    */
   public LeaseStoreFactory toInspect() {
     return (environment, options) ->
@@ -101,9 +101,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
             connectNodes(environment, options), longestLease, environment, options);
   }
 
-  /**
-   * Starts connecting to all servers. Closing the last transport shuts their shared client down.
-   */
+  /** Starts connecting to all servers. Their shared client closes with the last transport. */
   private List<RedlockNode> connectNodes(Environment environment, StoreOptions options) {
     OwnedClient owned =
         new OwnedClient(ClientTemplate.DEFAULT, environment, options.connectTimeout(), options);

@@ -24,8 +24,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to one Sentinel, which is replaced after any failure. It is a plain connection,
- * because Lettuce logs a warning for each Sentinel connection that fails.
+ * The connection to one Sentinel, which is reopened after any failure. It uses Lettuce's ordinary
+ * connection type, because the Sentinel type logs a warning for each failure.
  */
 final class LettuceSentinel implements SentinelWatch.Sentinel {
   private final Environment environment;
@@ -107,8 +107,8 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
   }
 
   /**
-   * A SENTINEL command that is written directly to the channel, which bypasses tracing. Dispatching
-   * it would start a new trace for every poll.
+   * A SENTINEL command that is written directly to the channel to bypass Lettuce's tracing. The
+   * usual {@code dispatch} method would start a new trace for every poll.
    */
   private static final class SentinelCommand extends Command<byte[], byte[], List<byte[]>> {
     final CompletableFuture<List<byte[]>> reply = new CompletableFuture<>();

@@ -44,10 +44,7 @@ final class LettuceStoreFactory implements StoreFactory {
   private final ReadFrom readFrom;
 
   /**
-   * Creates a factory.
-   *
-   * @param applicationClient the client to use, or null to create one
-   * @param uri a private copy, because RedisURI is mutable
+   * Uses the application's client, or creates one if it is null. Pass a copy of the mutable URI.
    */
   LettuceStoreFactory(@Nullable RedisClient applicationClient, RedisURI uri, ReadFrom readFrom) {
     this(applicationClient, ClientTemplate.DEFAULT, uri, readFrom);
@@ -69,7 +66,7 @@ final class LettuceStoreFactory implements StoreFactory {
     return open(environment, options, RedisFillStore::open);
   }
 
-  /** Returns a factory of lock stores that wait for the given number of replicas. */
+  /** Returns a factory of lock stores that wait for replicas to acknowledge each lease. */
   LeaseStoreFactory leases(int replicas) {
     return (environment, options) ->
         open(
@@ -207,7 +204,8 @@ final class LettuceStoreFactory implements StoreFactory {
     if (readFrom == ReadFrom.UPSTREAM) {
       return;
     }
-    // Use only part of the connect timeout, since Lettuce waits that long to skip a hung replica.
+    // Give Lettuce only part of the connect timeout, because it waits for its whole timeout before
+    // it skips a replica that hangs.
     Duration share = options.connectTimeout().dividedBy(REPLICA_TIMEOUT_DIVISOR);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0 ? RedisUris.copy(target, share) : target;
@@ -235,7 +233,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
   }
 
-  /** Waits until the deadline. Throws the stage's failure, or a TimeoutException. */
+  /** Returns the stage's result, or throws its failure or, at the deadline, a TimeoutException. */
   static <T> @Nullable T await(CompletionStage<T> stage, Environment environment, long deadline)
       throws Exception {
     CompletableFuture<T> future = stage.toCompletableFuture();

@@ -100,7 +100,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     primary.serve(link, subscriptions::reconnect);
   }
 
-  /** Routes later reads through a connection with a ReadFrom setting, which this transport owns. */
+  /** Sends later reads through a master/replica connection, which closes with this transport. */
   void readFrom(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
     replicas = new ReplicaReads(environment, source, link, timeoutNanos);
   }
@@ -207,7 +207,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   /**
-   * Reconnects all connections, or only the command connection if the application owns the client.
+   * Reconnects all connections. On an application's client, only the command connection is
+   * reconnected, by sending QUIT.
    */
   private void reconnect() {
     if (ownedClient != null) {

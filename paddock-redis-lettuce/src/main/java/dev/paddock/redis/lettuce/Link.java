@@ -28,8 +28,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    * UP            Up to MAX_IN_FLIGHT commands go to Lettuce, and the rest queue here in order.
    *               This keeps the event loop free to read replies during a burst.
    * RECONNECTING  The connection was lost. Commands queue here, so a brief disconnect fails no
-   *               read. This grace period lasts for one command timeout from the loss, so an
-   *               outage costs a caller that wait at most once.
+   *               read. This grace period lasts for one command timeout from the loss, so a
+   *               caller waits at most once during an outage.
    * DOWN          The grace period is over. Commands fail immediately until the next connect.
    * CLOSED        The final state.
    *
@@ -44,7 +44,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    * The number of unanswered commands is bounded, whether they are here or in Lettuce. Otherwise, a
    * server that reads but never answers would exhaust the memory.
    *
-   * Calls into Lettuce and completions run outside the lock, because they call back.
+   * Calls into Lettuce and completions run outside the lock, because they call back into this link.
    */
   /** The maximum number of unanswered commands handed to Lettuce. Further ones queue here. */
   static final int MAX_IN_FLIGHT = 8_192;
@@ -65,8 +65,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private final Runnable onReconnectNeeded;
 
   /**
-   * Identifies the server behind one connection. After a reconnect, the same address may lead to a
-   * server with another clock. Compared by identity, because every read looks it up.
+   * Identifies one connection. A reconnect creates a new ID, because the same address may then lead
+   * to a server with another clock. IDs are compared by identity, to keep each read's lookup cheap.
    */
   private static final class ConnectionId {
     private final String address;
@@ -161,9 +161,9 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   /**
-   * Schedules the sending of queued commands and a check for a silent server. Requires the lock.
-   * They are sent from the timer thread, because the event loop's writes would overtake earlier
-   * ones.
+   * Schedules {@link #drain} and {@link #checkProgress}. The caller must hold the lock. Draining
+   * runs on the timer thread, because commands written on Netty's event loop would overtake those
+   * that other threads have already submitted.
    */
   private void scheduleBacklog() {
     if (state != State.UP || backlog.isEmpty()) {
@@ -204,7 +204,10 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     progressCheckScheduled = schedule(() -> checkProgress(suspected), graceNanos) != null;
   }
 
-  /** Fails the backlog if two checks in a row find the server silent. One could be a JVM pause. */
+  /**
+   * Fails the queued commands if two checks in a row find that the server is not answering. One
+   * check is not enough, because a pause of this JVM looks the same.
+   */
   private void checkProgress(boolean suspected) {
     Deque<Call<?>> stalled;
     lock.lock();
@@ -222,7 +225,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     } finally {
       lock.unlock();
     }
-    // Send one command anyway: ConnectionGuard notices a dead connection only on a write.
+    // Send one command and fail the rest. ConnectionGuard needs a write to detect a dead peer.
     dispatch(stalled.remove());
     stalled.forEach(call -> failUnsent(call, "the server has stopped answering"));
   }
@@ -281,7 +284,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     drain();
   }
 
-  /** Starts queueing commands for a reconnect. Ignores repeats, which failed handshakes cause. */
+  /** Starts queueing commands. Lettuce also reports each failed handshake, which is ignored. */
   void onDisconnected() {
     lock.lock();
     try {
@@ -364,7 +367,6 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Returns an identity that changes with each reconnect. */
   Object connectionId() {
     return connectionId;
   }
@@ -395,7 +397,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Returns an owner for commands that bypass this link's queue and count. */
+  /** Returns an owner for commands that this link neither queues nor counts as pending. */
   Call.Owner untrackedOwner() {
     return new Call.Owner() {
       @Override

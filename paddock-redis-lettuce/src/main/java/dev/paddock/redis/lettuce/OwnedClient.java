@@ -46,7 +46,7 @@ import java.util.concurrent.TimeUnit;
  *   <li>It detects a dead peer within 30 seconds when idle (keep-alive), and sooner when in use
  *       ({@link ConnectionGuard}).
  *   <li>It combines concurrent commands into one socket write, without delaying a single command.
- *   <li>It uses RESP3 if the server supports it, and otherwise RESP2.
+ *   <li>By default, it uses RESP3 if the server supports it, and otherwise RESP2.
  *   <li>It reads a cluster's topology periodically (by default every 30 seconds), and whenever
  *       {@link Topology} asks.
  * </ul>
@@ -57,9 +57,7 @@ final class OwnedClient implements NettyCustomizer {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
   private static final int KEEP_ALIVE_PROBES = 3;
 
-  /**
-   * With larger socket writes, Redis and this process take turns instead of working in parallel.
-   */
+  /** Kept small, so that Redis works on one batch while this process prepares the next. */
   private static final int MAX_COMMANDS_PER_WRITE = 16;
 
   private static final long SHUTDOWN_SECONDS = 2;
@@ -195,7 +193,6 @@ final class OwnedClient implements NettyCustomizer {
     channels.close(channel -> true);
   }
 
-  /** Closes the connections to an address, so that they are reconnected. */
   private void disconnectFrom(SocketAddress address) {
     channels.close(channel -> address.equals(channel.remoteAddress()));
   }

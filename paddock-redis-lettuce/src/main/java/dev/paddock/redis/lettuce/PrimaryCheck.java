@@ -17,8 +17,8 @@ import java.util.function.Supplier;
  * Holds commands back after each connect, until ROLE confirms that the server is a primary.
  *
  * <p>A demoted primary still answers GET, possibly with stale values, so it gets no commands while
- * the Sentinels may yet report another server. If they report none within two seconds, the replica
- * serves reads and rejects writes.
+ * the Sentinels may yet report another server. If they report none within two seconds, commands go
+ * to the demoted server after all, which serves reads and rejects writes.
  *
  * <p>The check passes if ROLE fails or times out, as when the ACL forbids it. Thread-safe.
  */
@@ -33,15 +33,10 @@ final class PrimaryCheck {
   private final long timeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
-  /** Incremented by each connect, disconnect and result, which invalidates earlier checks. */
+  /** Counts connects, disconnects and ROLE results. A check is abandoned if this changes. */
   private final AtomicLong generation = new AtomicLong();
 
-  /**
-   * Creates the check.
-   *
-   * @param timeoutNanos the timeout for ROLE
-   * @param sendRole sends ROLE; may throw
-   */
+  /** Creates a check that waits {@code timeoutNanos} for ROLE. {@code sendRole} may throw. */
   PrimaryCheck(
       Environment environment,
       Link link,
@@ -62,7 +57,7 @@ final class PrimaryCheck {
     link.onDisconnected();
   }
 
-  /** Skips the check for a new connection whose role has already been verified. */
+  /** Lets commands through without sending ROLE, because the caller has checked the role. */
   void markVerified() {
     generation.incrementAndGet();
     link.onConnected();

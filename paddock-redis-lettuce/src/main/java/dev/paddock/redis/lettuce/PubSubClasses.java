@@ -17,7 +17,7 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * Loads the classes of Lettuce's pub/sub connections in the background, without connecting.
  *
- * <p>A JVM's first such connection generates a proxy class with hundreds of methods. That can take
+ * <p>The first pub/sub connection generates a proxy class with hundreds of methods. That can take
  * longer than a load, and would delay every caller that waits in the first stampede.
  */
 final class PubSubClasses {
@@ -46,9 +46,7 @@ final class PubSubClasses {
     }
   }
 
-  /**
-   * Generates the proxy class. The JDK caches it by loader and interfaces, which match Lettuce's.
-   */
+  /** Generates the same proxy class as Lettuce, which later finds it in the JDK's cache. */
   static Class<?> proxyClass(boolean cluster) {
     Class<?>[] interfaces =
         cluster

@@ -118,7 +118,7 @@ final class RedisUris {
         LettuceErrors.INSTANCE);
   }
 
-  /** Collects the passwords of a URI and its Sentinels that are available without waiting. */
+  /** Collects the passwords to hide in messages. It never waits for a credentials provider. */
   static Secrets secrets(RedisURI uri) {
     List<String> passwords = new ArrayList<>();
     collectPasswords(uri, passwords);

@@ -18,7 +18,6 @@ final class ReplicaReads implements Call.Owner {
   /** The maximum number of pending replica reads. Further reads go straight to the primary. */
   static final int MAX_PENDING = 1_000;
 
-  /** How long replicas are skipped after a read has timed out. */
   private static final long SKIP_AFTER_TIMEOUT_NANOS = 1_000_000_000;
 
   private final Environment environment;
@@ -27,7 +26,7 @@ final class ReplicaReads implements Call.Owner {
   private final long timeoutNanos;
   private final AtomicInteger pending = new AtomicInteger();
 
-  /** When a replica read last timed out. The initial value causes no pause. */
+  /** The nanoTime of the last replica timeout. It starts so old that replicas are not skipped. */
   private volatile long timedOutAt;
 
   /**

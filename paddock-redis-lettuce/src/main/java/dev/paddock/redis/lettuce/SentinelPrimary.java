@@ -31,9 +31,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the primary that the Sentinels report. Each connection has a fixed address, and a
- * failover replaces it. Lettuce's own lookup trusts the first Sentinel that answers, waits for one
- * that hangs, and runs only at a reconnect.
+ * Follows the primary that the Sentinels report. It connects directly to the primary's address, and
+ * opens a new connection after a failover. Lettuce's Sentinel lookup is not used, because it trusts
+ * the first Sentinel that answers, waits for one that hangs, and runs only at a reconnect.
  */
 final class SentinelPrimary implements Primary {
   private static final System.Logger log = System.getLogger(Primary.class.getPackageName());
@@ -44,7 +44,7 @@ final class SentinelPrimary implements Primary {
   private final long commandTimeoutNanos;
   private final SentinelWatch watch;
 
-  /** Serializes events, so that those of a replaced connection cannot reach the link. */
+  /** Runs events one at a time, so that the link never gets one from a replaced connection. */
   private final Serial serial =
       new Serial(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));

@@ -58,7 +58,6 @@ final class Topology {
             .subscribe(event -> refresh());
   }
 
-  /** Returns the primary of a slot, or null if none is known. */
   @Nullable RedisClusterNode primaryOf(int slot) {
     return client.getPartitions().getMasterBySlot(slot);
   }

@@ -12,8 +12,8 @@
  * <p>On a cluster, {@code ClusterTransport} routes commands to a {@code ClusterNode} by the slot
  * map in {@code Topology}, and {@code ClusterSubscriptions} manages subscriptions.
  *
- * <p>{@code ConnectionGuard} closes dead connections, {@code ChannelTracker} keeps the shutdown
- * quiet, and {@code PubSubClasses} loads the pub/sub classes ahead of the first wait.
+ * <p>{@code ConnectionGuard} closes dead connections, {@code ChannelTracker} closes channels at
+ * shutdown, and {@code PubSubClasses} loads the pub/sub classes in advance.
  */
 @NullMarked
 package dev.paddock.redis.lettuce;
