@@ -20,9 +20,9 @@ import org.springframework.data.redis.cache.RedisCache;
  * Finds the caches that their manager renames, as tenant managers do. It learns the mapping by
  * comparing an annotation's names with the caches that a call resolves.
  *
- * <p>It looks behind a decorator only once the declared name has a property or has been switched.
- * Until then, the report lists a tenant separately if the decorator hides its name, and lists
- * renamed caches beyond 10,000 as {@code (other)}.
+ * <p>A decorator is unwrapped only if the annotation's name has a property or a protection mode set
+ * at runtime. For other names, the report lists a tenant's cache separately if a decorator hides
+ * its real name, and lists renamed caches beyond the first 10,000 as {@code (other)}.
  */
 public final class CacheNames {
   private final PaddockProperties properties;
@@ -43,7 +43,7 @@ public final class CacheNames {
       Cache cache = resolved.next();
       boolean needed =
           CacheOptions.isConfigured(name, properties) || protectionSwitch.isSwitched(name);
-      // Unwrap a decorator only if needed: it takes reflection, and each call may get a new one.
+      // Unwrap only if needed: unwrapping takes reflection, and each call may get a new decorator.
       String actual = needed ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
         protectionSwitch.onRenamed(name, actual, needed);
@@ -51,7 +51,6 @@ public final class CacheNames {
     }
   }
 
-  /** Returns the name under which a cache's properties are set. */
   public String configuredName(String name) {
     return protectionSwitch.renames().configuredName(name);
   }

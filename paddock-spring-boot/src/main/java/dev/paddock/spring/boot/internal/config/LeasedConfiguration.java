@@ -51,7 +51,7 @@ public final class LeasedConfiguration {
     return advisor;
   }
 
-  /** Connects at startup if {@code @Leased} is used, since a first call may be on an event loop. */
+  /** Connects at startup if {@code @Leased} is used, so that no first call blocks an event loop. */
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static SmartInitializingSingleton paddockLeasedStart(
@@ -59,7 +59,6 @@ public final class LeasedConfiguration {
     return ((LeasedMethods) advisor.getAdvice())::connectIfUsed;
   }
 
-  /** Registers Spring's auto-proxy creator if the application has none. */
   static final class ProxyCreator implements ImportBeanDefinitionRegistrar {
     ProxyCreator() {}
 

@@ -16,7 +16,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
 
-/** Registers Paddock's meters if there is a registry and {@code paddock-micrometer} is present. */
 @ConditionalOnClass({PaddockMetrics.class, MeterRegistry.class})
 public final class MetricsConfiguration {
   MetricsConfiguration() {}

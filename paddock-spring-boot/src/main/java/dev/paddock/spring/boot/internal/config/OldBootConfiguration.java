@@ -15,7 +15,6 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** Warns that this version of Spring Boot is too old for Paddock's own cache manager. */
 @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
 @Conditional(OldBootConfiguration.OwnManagerUnsupported.class)
 public final class OldBootConfiguration implements SmartInitializingSingleton {

@@ -72,7 +72,6 @@ public final class OwnManagerConfiguration {
             beans.getBeanNamesForType(EnablingConfiguration.class, true, false).length > 0);
   }
 
-  /** Applies {@code @EnableCaching} if the application has not. */
   @ConditionalOnMissingBean(
       name = {
         "org.springframework.cache.config.internalCacheAdvisor",

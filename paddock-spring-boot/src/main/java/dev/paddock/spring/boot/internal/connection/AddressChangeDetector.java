@@ -21,8 +21,8 @@ final class AddressChangeDetector {
   }
 
   /**
-   * Returns true from the first change on, even if it is reverted, because the near cache has
-   * missed invalidations by then.
+   * Returns whether the address has ever changed. Changing it back does not reset the result,
+   * because the near cache has already missed invalidations.
    */
   boolean hasAddressChanged() {
     if (!changeSeen.get()

@@ -22,7 +22,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * A store proxy that switches from Paddock's own connections to the factory's when the factory's
  * server or database changes. Other instances may cache in the new database, so evictions, replays
- * and the outbox must reach it.
+ * and the outbox must reach that database.
  */
 final class AddressFollowingStore {
   private final FillStore originalStore;
@@ -92,8 +92,9 @@ final class AddressFollowingStore {
     }
     FillStore store =
         latestOpenAttempt().exceptionally(failure -> originalStore).getNow(originalStore);
-    // A synchronous method cannot wait for the new connection. Until then, use its default
-    // implementation, or else the old store, which then only supplies clocks and subscriptions.
+    // A synchronous method cannot wait for the new store to open. Meanwhile, call the interface's
+    // default method if there is one. Otherwise call the old store, which by now only supplies
+    // clocks and subscriptions.
     return store.equals(originalStore) && method.isDefault()
         ? InvocationHandler.invokeDefault(proxy, method, args)
         : ReflectionUtils.invokeMethod(method, part.apply(store), args);

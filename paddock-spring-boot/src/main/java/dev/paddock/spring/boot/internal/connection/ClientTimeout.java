@@ -12,10 +12,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/**
- * Suggests a shorter timeout if Lettuce still has its default of one minute. Jedis's default is
- * short enough.
- */
+/** Suggests shortening Lettuce's one-minute default timeout. Jedis's default is short enough. */
 public final class ClientTimeout {
   public static final String PROPERTY_PREFIX =
       String.valueOf(SpringBootVersion.getVersion()).startsWith("2.")

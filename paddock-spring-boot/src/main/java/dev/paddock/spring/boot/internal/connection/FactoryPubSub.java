@@ -99,7 +99,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   /**
    * Reports a failure without the client's message, which may contain data. An outage is reported
-   * in a form that logs no warning.
+   * as a {@link ConnectException}, for which no warning is logged.
    */
   private void fail(Throwable failure) {
     events.failed(

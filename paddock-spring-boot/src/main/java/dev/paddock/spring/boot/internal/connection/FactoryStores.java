@@ -47,10 +47,10 @@ public final class FactoryStores {
   private FactoryStores() {}
 
   /**
-   * Returns the store for Paddock's own caches. They read on any thread, so they cannot use a
-   * factory's per-thread routing.
+   * Returns the store for Paddock's own caches. They read on any thread, so they cannot follow a
+   * factory that chooses a server or database for each calling thread.
    *
-   * @param forManager whether the caches replace Spring's, which would have used that routing
+   * @param forManager whether the caches replace Spring's, which would have followed that choice
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
@@ -68,8 +68,8 @@ public final class FactoryStores {
     }
     AddressChangeDetector repointing = new AddressChangeDetector(target);
     interception.ownCachesOff = repointing::hasAddressChanged;
-    // Check on every attempt, because the factory's server or database may change before its first
-    // server ever answers.
+    // Check the address on every attempt to open the store, because the address may change before
+    // any attempt has succeeded.
     return (environment, options) ->
         lends || repointing.hasAddressChanged()
             ? lent.open(environment, options)
@@ -81,7 +81,7 @@ public final class FactoryStores {
                         new FactoryTransport(target, environment), environment, options));
   }
 
-  /** Returns the store for locks. Any thread renews them, so per-thread routing cannot apply. */
+  /** Returns the store for locks. It ignores per-thread routing, as any thread may renew a lock. */
   public static LeaseStoreFactory forLocks(
       @Nullable RedisConnectionFactory factory, Interception interception) {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, false);
@@ -140,7 +140,6 @@ public final class FactoryStores {
         || pool.getMaxTotal() >= MIN_POOL_SIZE_FOR_PUBSUB;
   }
 
-  /** Returns the command timeout of a Lettuce factory, or zero for any other. */
   static Duration timeout(RedisConnectionFactory factory) {
     return isLettuce(factory)
         ? Duration.ofMillis(
@@ -205,7 +204,6 @@ public final class FactoryStores {
     return !isA(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
   }
 
-  /** Returns whether a factory is known to reach a cluster. */
   static boolean isCluster(RedisConnectionFactory factory) {
     return (isLettuce(factory) || isA(JEDIS, factory)) && mayBeCluster(factory);
   }

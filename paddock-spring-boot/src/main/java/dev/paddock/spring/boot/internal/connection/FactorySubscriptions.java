@@ -17,7 +17,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Consumer;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** The {@link Subscriptions} of one connection factory, and their threads. */
 final class FactorySubscriptions {
   private static final Duration READY_WAIT = Duration.ofSeconds(10);
   private static final Duration RELEASE_WAIT = Duration.ofSeconds(1);

@@ -79,7 +79,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 : AnyShardReader.ROUTING_KEYS.subList(0, 1),
             (task, nanos) ->
                 CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
-    // Use VALUE on a shared route: it serves only adopted caches, whose scripts return one value.
+    // A route that this transport does not own belongs to an AdoptedStore, whose scripts each
+    // return a single value, so VALUE works there.
     this.blockingReturnType =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
   }

@@ -119,8 +119,8 @@ public final class Interception {
   }
 
   private boolean hasFixedTarget(TargetSource source) {
-    // Spring does not reveal which bean a lazy proxy resolves to, so all candidates must be
-    // singletons.
+    // Require every connection factory bean to be a singleton, because Spring does not reveal which
+    // of them a lazy proxy resolves to.
     return (isLazy(source) || isBean(source))
         && Arrays.stream(
                 BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
@@ -172,8 +172,8 @@ public final class Interception {
   }
 
   /**
-   * Returns the name of a class that is not standard or has untrusted overrides, or null. This also
-   * catches proxies that Spring AOP did not create.
+   * Returns the name of a subclass with untrusted overrides, or of a type that extends no standard
+   * class, such as a proxy that Spring AOP did not create. Returns null for a plain class.
    */
   static @Nullable String interceptingClassName(Class<?> type, Set<String> trusted) {
     for (Class<?> each = type;

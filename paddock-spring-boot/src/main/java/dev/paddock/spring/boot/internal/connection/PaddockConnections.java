@@ -174,8 +174,8 @@ final class PaddockConnections {
           "Paddock does not connect through a Unix socket: define a bean of type"
               + " dev.paddock.spi.StoreFactory");
     }
-    // The factory has no getter for a static primary/replica list, and its other getters would
-    // report localhost.
+    // Detect a static primary/replica list by reflection. The factory has no getter for the list,
+    // and its other getters would report localhost.
     if (SpringInternals.configuration(factory)
         instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
       throw new IllegalStateException(

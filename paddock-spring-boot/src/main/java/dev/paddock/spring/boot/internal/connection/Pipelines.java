@@ -14,8 +14,8 @@ import org.springframework.data.redis.connection.jedis.JedisConnection;
 import org.springframework.data.redis.core.RedisConnectionUtils.RedisConnectionProxy;
 
 /**
- * Adds a command to the application's pipeline without adding a reply. It goes straight to the
- * client, because Spring returns only the replies of the commands that it has sent itself.
+ * Adds a command to the application's pipeline without changing the pipeline's results. The command
+ * goes straight to the client, because Spring returns only the replies to its own commands.
  */
 public final class Pipelines {
   private Pipelines() {}

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the scripts of an early refresh off the connection on which its caller reads. While Redis
- * pauses writes, as in a planned failover, a script blocks every later command of its connection,
- * and an application that only reads would not have been held up. Lettuce shares one blocking and
- * one reactive connection, so a refresh takes the other one.
+ * pauses writes, as in a planned failover, a script blocks every later command on its connection,
+ * even reads that would otherwise succeed. A Lettuce factory shares one blocking and one reactive
+ * connection, so a refresh uses whichever the caller does not read from.
  */
 final class RefreshConnectionSelector {
   enum ConnectionKind {

@@ -8,7 +8,6 @@ import dev.paddock.spring.boot.internal.SpringInternals;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Tells whether a factory may send reads to a replica. */
 public final class ReplicaReads {
   private ReplicaReads() {}
 

@@ -8,7 +8,7 @@
  * <ul>
  *   <li>{@code Interception} decides which factories and templates are plain. Advice that traces
  *       and advice that selects a tenant's database look alike, so anything unknown counts as
- *       intercepting: a wrong guess then costs a read, never another tenant's value.
+ *       intercepting. A wrong guess costs an extra read, but never exposes another tenant's value.
  *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} times out those whose reply
  *       is lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store

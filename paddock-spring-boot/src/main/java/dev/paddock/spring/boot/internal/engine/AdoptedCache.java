@@ -23,7 +23,7 @@ public record AdoptedCache(
     return Coordinator.of(engine);
   }
 
-  /** Returns how calls bypass the engine while protection is off, or null while it is on. */
+  /** Returns the cache's state in OFF or OBSERVE mode, or null while protection is on. */
   public @Nullable Bypass bypass() {
     return coordinator().bypass();
   }

@@ -93,7 +93,6 @@ public final class AdoptedOptions {
     return get(CacheSettings::getConfirmLoads).orElse(ConfirmLoads.AUTO);
   }
 
-  /** Returns the cache's {@code time-to-live} property, or null if it is not set. */
   public @Nullable Duration timeToLive() {
     return timeToLive;
   }
@@ -144,8 +143,8 @@ public final class AdoptedOptions {
     }
     if (coordinated) {
       settings.putAll(COORDINATED_OVERRIDES);
-      // A coordinated cache cannot detect other clients' deletes, so "auto" acts as "never". With
-      // "always", its transactions still run their own loads.
+      // Report "auto" as "never", because a coordinated cache cannot detect other clients' deletes.
+      // Keep "always", which still makes callers in a transaction run their own loads.
       settings.replace("confirm-loads", "auto", "never");
     }
     if (coordinated || !mayRefresh) {

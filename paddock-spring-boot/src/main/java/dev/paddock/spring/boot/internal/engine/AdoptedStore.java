@@ -105,7 +105,7 @@ public final class AdoptedStore {
     connecting = store.openNow();
   }
 
-  /** Lets the startup wait briefly, so that a healthy Redis is usually connected afterwards. */
+  /** Waits briefly at startup for the connection that {@link #connect} is opening. */
   public void awaitConnection() {
     Workers.awaitQuietly(
         connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
@@ -132,7 +132,7 @@ public final class AdoptedStore {
     return route.factory();
   }
 
-  /** Returns a key's hash slot, or 0 without a cluster. The factory does not reveal its node. */
+  /** Returns a key's hash slot, since the factory hides its node. Returns 0 without a cluster. */
   public int shardOf(byte[] key) {
     return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
@@ -142,7 +142,6 @@ public final class AdoptedStore {
     return Objects.requireNonNullElse(properties.getCommandTimeout(), DEFAULT_COMMAND_TIMEOUT);
   }
 
-  /** Returns advice to set the Redis client's timeout, or an empty string if none is needed. */
   public String timeoutAdvice() {
     return timeoutAdvice;
   }

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts log and error messages to adopted caches, coordinated caches and cache-asides. */
 final class AdoptedWording extends PropertyWording {
-  /** Adapts the messages that concern the whole store. */
   static final class OfStore extends OfEngine {
     private final String timeoutAdvice;
 
@@ -39,7 +38,7 @@ final class AdoptedWording extends PropertyWording {
   private final Set<CacheUsage> usages;
   private final String timeoutAdvice;
 
-  /** Keeps a live view of {@code usages}, since another kind of cache may take the same name. */
+  /** Does not copy {@code usages}, which grows if another kind of cache later uses this name. */
   AdoptedWording(
       Supplier<String> cache,
       PaddockProperties properties,
@@ -73,7 +72,7 @@ final class AdoptedWording extends PropertyWording {
     };
   }
 
-  /** Returns false for a coordinated cache: its keys are hashed, and it may not use Redis. */
+  /** Returns false for a coordinated cache, whose keys are hashed and might not be in Redis. */
   @Override
   public boolean hasRedisKeys() {
     return !usages.contains(CacheUsage.COORDINATED);

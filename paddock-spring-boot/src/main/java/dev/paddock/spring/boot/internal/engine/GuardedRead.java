@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one of the application's reads through the engine's circuit breaker. A custom writer or
- * factory may reach another server for each caller, so its reads are always sent. An open breaker
- * also lets a read through unless callers are known to tolerate failed reads, because the read
- * might still succeed.
+ * Sends one of the application's reads through the engine's circuit breaker. An open breaker
+ * rejects a read only if callers are known to tolerate failed reads, because the read might still
+ * succeed. Reads through a custom writer or factory are never rejected, because they may reach a
+ * different server for each caller.
  */
 public final class GuardedRead {
   private final Coordinator coordinator;

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ReturnType;
 
-/** Deletes keys and revokes their leases through a connection factory. Patterns need a subclass. */
+/** Deletes single keys and revokes their leases. Only subclasses can delete by pattern. */
 public class KeyDeleter extends RedisDeleter {
   public final FactoryRoute route;
   private final boolean isForReplay;

@@ -48,7 +48,7 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
             .ifPresent(weakestFirst::add);
       }
     }
-    // Each bit drops one setting, so counting up tries dropping the weakest settings first.
+    // `dropped` is a bit mask over weakestFirst, so counting up drops the weakest settings first.
     for (int dropped = 0; ; dropped++) {
       Map<String, Duration> values = new HashMap<>();
       List<Setting> losers = new ArrayList<>();

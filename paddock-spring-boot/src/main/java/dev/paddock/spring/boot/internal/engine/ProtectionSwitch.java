@@ -116,7 +116,7 @@ public final class ProtectionSwitch
   /**
    * Gives a renamed cache the mode of the name in its annotation.
    *
-   * @param needed whether that name has properties or has been switched
+   * @param needed whether that name has properties or a mode that was set at runtime
    */
   public void onRenamed(String declared, String cache, boolean needed) {
     if (renames.add(declared, cache, needed)) {
@@ -135,7 +135,6 @@ public final class ProtectionSwitch
     }
   }
 
-  /** Returns a cache's actual name, followed by its names in annotations. */
   private List<String> namesOf(String cache) {
     return Stream.concat(Stream.of(cache), renames.declaredNames(cache).stream()).toList();
   }
@@ -252,7 +251,7 @@ public final class ProtectionSwitch
     }
   }
 
-  /** Returns whether a cache has been switched by name, and so needs an engine of its own. */
+  /** Returns whether this cache's own mode was set at runtime, so that it needs its own engine. */
   public boolean isSwitched(String cache) {
     return switchByCache.containsKey(cache);
   }

@@ -25,7 +25,7 @@ public final class Renames {
   /**
    * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
    *
-   * @param configured the first name that has properties, beginning with the cache's own
+   * @param configured the first name with properties, trying the actual name first; null if none
    */
   private record Origin(List<String> declared, @Nullable String configured) {}
 
@@ -41,7 +41,7 @@ public final class Renames {
   /**
    * Records that a manager renames {@code declared} to {@code name}. Returns whether it was added.
    *
-   * @param needed whether to clear a full map to make room. Later calls add their names again
+   * @param needed whether to clear a full map to make room. Renames are recorded again on next use
    */
   boolean add(String declared, String name, boolean needed) {
     if (declaredNames(name).contains(declared)) {
@@ -84,7 +84,6 @@ public final class Renames {
     return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));
   }
 
-  /** Returns whether a name is the declared or the actual name of a renamed cache. */
   public boolean isRenamed(String name) {
     return origins.containsKey(name)
         || origins.values().stream().anyMatch(origin -> origin.declared.contains(name));

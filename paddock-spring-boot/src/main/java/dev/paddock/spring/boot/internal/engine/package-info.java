@@ -5,10 +5,10 @@
 /**
  * The engine that coordinates the application's own caches on one connection factory.
  *
- * <p>{@code GuardedRead} reports the application's failed reads to the circuit breaker. An error
- * handler can't be asked what it will do, so a cache's reads are rejected only once one of its
- * callers has survived a failed read in this outage. The probe is an EXISTS, because repeating a
- * large read could keep a slow connection busy for good.
+ * <p>{@code GuardedRead} reports the application's failed reads to the circuit breaker. Paddock
+ * cannot predict whether an error handler will swallow a failure, so it rejects a cache's reads
+ * only after a call has continued past a failed read in this outage. The recovery probe is an
+ * EXISTS, because repeating a large read could keep a slow connection busy for good.
  *
  * <p>{@code ProtectionSwitch} tells each engine whether its cache is protected, observed or off.
  * {@code Renames} lets properties, the switch and the report follow the name in an annotation.

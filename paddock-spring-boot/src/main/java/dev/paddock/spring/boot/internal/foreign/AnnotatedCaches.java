@@ -22,8 +22,8 @@ final class AnnotatedCaches {
   private final Map<String, Set<Class<?>>> classes = new ConcurrentHashMap<>();
 
   /**
-   * Records the manager that a method's annotation uses, because the cache may be written before
-   * any method has read it.
+   * Records the manager that an annotation uses, so that {@link #isLocalLevel} can ask it for the
+   * cache. That is needed if the application writes to the cache before any method has read it.
    */
   void onDeclared(String name, CacheManager manager) {
     managers.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
@@ -50,7 +50,7 @@ final class AnnotatedCaches {
           onRead(name, declared);
         }
       } catch (RuntimeException e) {
-        // Give up, because the manager may work only during a request, as with tenants.
+        // Assume that it is not an L1 cache. A tenant's manager may throw outside a request.
         return false;
       }
     }

@@ -21,8 +21,8 @@ final class CacheBehavior {
   private static final Log log = Logs.of(ForeignCaches.class);
 
   /**
-   * How many loads by other processes in a row must leave no readable value before the cache is
-   * treated as not shared. A single value may just have been evicted.
+   * The cache is treated as local once it has failed this many times in a row to return a value
+   * that another process loaded. One miss is not enough, because the value may have been evicted.
    */
   private static final int MISSES_TO_ASSUME_LOCAL = 3;
 
@@ -51,7 +51,7 @@ final class CacheBehavior {
     return name;
   }
 
-  /** Returns the marker that tells waiters a load has ended: process ID, load number and time. */
+  /** Returns the bytes that tell waiters a load has ended: process ID, load number and time. */
   byte[] newSignal() {
     return ByteBuffer.allocate(SIGNAL_BYTES)
         .putLong(processId)
@@ -95,8 +95,8 @@ final class CacheBehavior {
   }
 
   /**
-   * Returns whether a value that is missing after a load is worth waiting for. More often it is
-   * another tenant's or has been evicted, so one unsuccessful wait turns this off for a while.
+   * Returns whether to poll for a value that is still missing after its load has ended. Usually the
+   * value is another tenant's or was evicted, so polling pauses for a while after it finds nothing.
    *
    * @param outdated whether that load ended before the caller's miss
    */

@@ -34,8 +34,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** One call's access to a cache that {@link ForeignCaches} coordinates. */
 public final class ForeignCache implements CommitRevocations.Target {
   /**
-   * Characters that could be special in a glob pattern or hash tag. If two names collide after
-   * their replacement, that only costs a wait.
+   * Characters that are replaced in cache names, because they could be special in a glob pattern or
+   * hash tag. If two names become equal, a caller at worst waits for the other cache's load.
    */
   private static final Pattern SPECIAL_CHARACTERS = Pattern.compile("[^\\w.:-]");
 
@@ -58,12 +58,12 @@ public final class ForeignCache implements CommitRevocations.Target {
     return adopted;
   }
 
-  /** Returns how calls bypass the engine while protection is off, or null while it is on. */
+  /** Returns the cache's state in OFF or OBSERVE mode, or null while protection is on. */
   public @Nullable Bypass bypass() {
     return adopted.bypass();
   }
 
-  /** In observe mode, may check before a put whether another caller has stored the key. */
+  /** In observe mode, rereads a sample of keys before their put, to count avoidable loads. */
   public void checkBeforeFill(Object key) {
     Bypass bypass = bypass();
     Observation observation = bypass == null ? null : bypass.observation();
@@ -91,8 +91,9 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /**
-   * Returns whether to skip Paddock's extra read because it could time out: after a recent failed
-   * read, or while Redis is unreachable unless the cache's load limit needs that read.
+   * Returns whether to skip Paddock's extra read, because it could time out. This is true shortly
+   * after a failed read. It is also true while Redis is unreachable, except for a cache with a load
+   * limit, which needs the read to detect a miss.
    */
   public boolean isFailing() {
     return behavior().isFailing()
@@ -103,7 +104,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     return OpenLoad.skipsProtection(adopted.engine());
   }
 
-  /** Returns whether this is the L1 of a two-level cache, whose changes must not stop loads. */
+  /** Returns whether this is the L1 of a two-level cache. Writes to an L1 revoke no leases. */
   boolean isLocalLevel() {
     return shared.annotated().isLocalLevel(adopted.engine().name(), cache);
   }
@@ -153,7 +154,7 @@ public final class ForeignCache implements CommitRevocations.Target {
         : new UnsharedEntry(adopted.engine(), true);
   }
 
-  /** Removes a value without revoking the lease of the load that replaces it. */
+  /** Evicts a key without revoking its lease, which a newer load may hold by now. */
   void evictKeepingLease(Object key) {
     try {
       ForeignCaches.withoutInterception(
@@ -236,13 +237,14 @@ public final class ForeignCache implements CommitRevocations.Target {
     try {
       return (prefix() + RawValues.digest(shared.keyText().format(key))).getBytes(US_ASCII);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
-      // Do not fail the call: the cache may never use toString, which can recurse in an entity.
+      // Leave the load uncoordinated instead of failing the call. An entity's toString can recurse
+      // forever, yet the key may work in a cache that never calls toString.
       behavior().onKeyWithoutText(key.getClass());
       return null;
     }
   }
 
-  /** Compares by cache, so that a transaction revokes each key's leases only once. */
+  /** Compares by engine, so that a transaction revokes each key's leases only once. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ForeignCache same && adopted.engine().equals(same.adopted.engine());

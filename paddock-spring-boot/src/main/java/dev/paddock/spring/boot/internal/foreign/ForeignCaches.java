@@ -134,7 +134,6 @@ public final class ForeignCaches {
     return CacheOptions.get(configuredName, properties, CacheSettings::getCoordinate).orElse(false);
   }
 
-  /** Notes that a cacheable method gets a cache from this manager. */
   public void onDeclared(String name, CacheManager manager) {
     annotated.onDeclared(name, manager);
   }
@@ -155,7 +154,7 @@ public final class ForeignCaches {
         : new ForeignCache(common, cache, adopted, kind == Kind.TRANSACTION_AWARE);
   }
 
-  /** Returns the shared state, and recreates it if the application has restarted its factory. */
+  /** Returns the shared state, and recreates it if the factory's store has been replaced. */
   private @Nullable Shared shared(RedisConnectionFactory redis) {
     AdoptedStore store = adoption.storeOf(redis);
     return store == null
@@ -215,7 +214,7 @@ public final class ForeignCaches {
         : AopUtils.isAopProxy(node) || LOCAL_CLASSES.contains(node.getClass().getName());
   }
 
-  /** Returns the names of the coordinated caches that have been used so far. */
+  /** Returns the names of the coordinated caches that have a {@link CacheBehavior} so far. */
   public List<String> names() {
     Shared known = shared.get();
     return known == null

@@ -25,14 +25,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * cache may be local, so the waiter shares a load within this process. If this process loaded it,
  * the value is another tenant's or was not kept, so the waiter loads as it would without Paddock.
  *
- * <p>Lease commands run on the route's thread pool, so the engine's timeout applies, not the
- * client's longer one.
+ * <p>Lease commands run on a thread pool, so a caller waits only for the engine's timeout, not for
+ * the Redis client's longer one.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   /**
-   * The TTL of the Redis marker that says a load has ended. It must exceed the longest polling
-   * interval, or a waiter could miss the marker and load again.
+   * The TTL of the <em>signal</em>, a Redis value that tells waiters a load has ended. It must
+   * exceed the longest polling interval, or a waiter could miss the signal and load again.
    */
   private static final Duration SIGNAL_TTL = Duration.ofSeconds(2);
 
@@ -80,7 +80,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       return false;
     }
     // No second read is needed if the lease was granted right after the miss, because any load that
-    // ended in between would have left a marker in Redis.
+    // ended in between would have left its end-of-load signal in Redis.
     return sharingScope != SharingScope.FLEET
         || sawLoadEnd
         || claim.waiting().isDone()
@@ -99,7 +99,8 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   @Override
   public @Nullable Found<Object> decode(byte[] signal) {
     Found<Object> found = readAgain();
-    // Check whether that load ended before our miss. Clock skew costs at most one wait or load.
+    // The signal is outdated if its load ended before this caller's miss. Clock skew between
+    // instances costs at most one extra wait or load.
     boolean outdated =
         sharingScope == SharingScope.FLEET
             && !sawLoadEnd

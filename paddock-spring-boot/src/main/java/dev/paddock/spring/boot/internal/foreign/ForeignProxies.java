@@ -66,8 +66,8 @@ public final class ForeignProxies {
   }
 
   /**
-   * Returns whether a cache needs a proxy. During startup this is a guess, because beans may keep a
-   * cache before the coordinated ones are known.
+   * Returns whether a cache needs a proxy. During startup it has to guess, because a bean may store
+   * a reference to the cache before Paddock knows which caches are coordinated.
    */
   private boolean mayBeForeign(Cache cache) {
     ForeignCaches foreign = caches.get();

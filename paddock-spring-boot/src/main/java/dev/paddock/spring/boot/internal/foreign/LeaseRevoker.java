@@ -20,9 +20,9 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Revokes the leases of coordinated caches, with a circuit breaker for Redis. Their values may live
- * elsewhere, so after one command without an answer, calls do not wait for Redis again until it has
- * answered a probe.
+ * Revokes the leases of coordinated caches, with a circuit breaker for Redis. These caches may keep
+ * their values outside Redis, and so work during its outage. After one unanswered command, calls
+ * therefore skip Redis until it has answered a probe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The probe's callback handles its failure.
 final class LeaseRevoker extends KeyDeleter {
@@ -80,9 +80,7 @@ final class LeaseRevoker extends KeyDeleter {
     return false;
   }
 
-  /**
-   * Revokes only {@link KeyRange#SIGNAL_PREFIX} leases, because coordinated caches take no others.
-   */
+  /** Skips keys without {@link KeyRange#SIGNAL_PREFIX}, which coordinated caches never lease. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     return isReachable()
@@ -101,7 +99,7 @@ final class LeaseRevoker extends KeyDeleter {
     return isReachable() ? super.revokeAll(pattern, spared) : completedFuture(true);
   }
 
-  /** Lists keys only with SCAN. KEYS would block a Redis that the application may never scan. */
+  /** Always lists keys with SCAN, because KEYS would block Redis for the whole application. */
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     return FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});

@@ -39,7 +39,6 @@ final class AsyncResults {
   /** How many nested calls may complete on one stack before the rest move to another thread. */
   private static final int MAX_COMPLETION_DEPTH = 24;
 
-  /** The number of nested future completions on this thread's stack. */
   private static final CallLocal<Integer> COMPLETION_DEPTH = new CallLocal<>();
 
   private final CacheOperationInvoker invoker;
@@ -49,7 +48,7 @@ final class AsyncResults {
   /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
   private final boolean outlivesTransaction;
 
-  /** The method's publisher, shared by all subscribers because an invocation proceeds once. */
+  /** The method's publisher. Subscribers share it, because the invoker can be called only once. */
   private final Supplier<Object> methodPublisher;
 
   AsyncResults(
@@ -120,8 +119,9 @@ final class AsyncResults {
   }
 
   /**
-   * As in Spring, the caller that runs the method gets each element as it is emitted. A refresh
-   * buffers the elements, so that its caller can still get the cached value if it fails.
+   * Returns a Flux for the load. As in Spring, the caller that runs the method gets each element as
+   * it is emitted. The elements are buffered instead for Paddock's own caches, and for a refresh,
+   * whose caller must still get the cached value if the method fails.
    */
   private Flux<Object> flux(Supplier<Flux<Object>> body, boolean refresh) {
     if (outlivesTransaction || refresh) {

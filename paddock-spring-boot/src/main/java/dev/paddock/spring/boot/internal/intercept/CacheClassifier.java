@@ -27,9 +27,7 @@ import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.util.ClassUtils;
 
-/**
- * Decides whether and how a cache or a cacheable method is protected, without creating the cache.
- */
+/** Decides whether and how a cache or cacheable method is protected. It creates no cache. */
 record CacheClassifier(
     PaddockProperties properties, Adoption adoption, ForeignCaches foreignCaches) {
   /** Classifies the cache that a manager or resolver will return for a name. */
@@ -70,19 +68,17 @@ record CacheClassifier(
         return classify(cache, own, name);
       }
     }
-    // Trust this local cache only under these two managers. Others may put it in front of a Redis
-    // cache that does not exist yet.
+    // Only a non-Redis cache has this name. These two managers return it unchanged, but any other
+    // manager may put it in front of a Redis cache that does not exist yet.
     return source instanceof CompositeCacheManager || source instanceof SimpleCacheManager
         ? classify(existing.get(0), new CacheGraph(existing.get(0)), name)
         : Verdict.UNKNOWN;
   }
 
-  /** Classifies a cache that a call has used. */
   Verdict classifyResolved(Cache cache) {
     return classify(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
   }
 
-  /** Returns a method's verdict, which depends on its cache's verdict and its return type. */
   Verdict classifyMethod(Verdict cache, @Nullable Object source, Method method) {
     ResultKind kind = ResultKind.of(method);
     if (cache.equals(Verdict.COORDINATED)) {

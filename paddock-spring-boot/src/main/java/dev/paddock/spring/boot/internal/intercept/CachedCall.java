@@ -145,7 +145,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return method;
   }
 
-  /** Describes the caller. Call it first on the caller's thread, to capture its tracing context. */
+  /** Describes the caller. The first call captures the trace, so must be on the caller's thread. */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -276,8 +276,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /**
-   * Reads a {@link ForeignCache}, and on a miss adds it to the targets of the load. After a failed
-   * read, the caller does not wait for another's load, because it could not read that value either.
+   * Reads a {@link ForeignCache}, and on a miss adds it to {@link #targets}. After a failed read,
+   * the caller does not wait for another caller's load, whose value it could not read either.
    */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
     Bypass bypass = foreign.bypass();
@@ -321,7 +321,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     try {
       hit = foreign.read(key);
     } catch (RuntimeException e) {
-      // This read is Paddock's addition, so ignore its failure and let the cache's own get decide.
+      // Ignore the failure of Paddock's extra read. The cache's own get may succeed or throw.
       return ownGet.get();
     }
     if (hit != null) {
@@ -355,8 +355,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /**
-   * Adds an adopted cache to the targets of the load. If a custom writer's lookup has failed, only
-   * the load limit applies.
+   * Adds an adopted cache to {@link #targets}. If a lookup through a custom writer has failed, the
+   * load is not shared with other callers, but still counts against the load limit.
    */
   private void addAdoptedTargets(Read read, @Nullable EarlyRefreshHit due) {
     WriterRead.Reply miss = read.writerRead.reply();
@@ -476,10 +476,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /**
-   * Reports the unprotected miss of a {@code sync} method, unless its cache is normally protected.
-   * In that case an outage may be the cause.
-   */
   void reportMissIfUnadopted(Cache cache) {
     interceptor
         .protection()
@@ -534,7 +530,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         : value;
   }
 
-  /** Loads for an asynchronous {@code sync} method, whose result Spring adapts itself. */
+  /** Runs the load of an asynchronous {@code sync=true} method. Spring converts the result. */
   CompletableFuture<@Nullable Object> loadSynchronized(
       Supplier<CompletableFuture<@Nullable Object>> loader) {
     takenOver = true;

@@ -8,9 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
 
-/**
- * Wraps the calls of methods with caching annotations, so that the outbox can record their writes.
- */
+/** Wraps each call of a cache-annotated method, so that the outbox can record its writes. */
 public interface CallObserver {
   @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
 

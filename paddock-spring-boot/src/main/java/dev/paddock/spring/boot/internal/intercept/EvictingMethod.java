@@ -17,8 +17,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * Runs a method that has {@code beforeInvocation} evictions, and revokes the evicted keys' leases
- * again when its result is complete. A load that began in between may have read the row before the
- * method changed it.
+ * again when its result is complete. A load that began after the eviction may have read the row
+ * before the method changed it.
  */
 record EvictingMethod(Method method, CommitRevocations evictions) {
   private static final boolean HAS_REACTOR =

@@ -51,8 +51,8 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   }
 
   /**
-   * Binds a copy of the properties. It ignores invalid values, which the properties bean reports
-   * and a Spring Cloud refresh must survive.
+   * Binds a copy of the properties. Invalid values are ignored, because the properties bean already
+   * reports them, and they must not make a Spring Cloud refresh fail here.
    */
   private PaddockProperties properties() {
     return PropertyBinding.bind(environment, new IgnoreErrorsBindHandler());

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /**
- * Passes {@code sync} and asynchronous lookups to the interceptor. Before Spring Framework 6.2,
- * Spring makes them on the cache directly. On every version, it also marks the caches of a {@code
- * CachePut} operation, so that the interceptor recognizes its puts.
+ * A cache wrapper that passes {@code sync} and asynchronous lookups to the interceptor, because
+ * before version 6.2, Spring calls the cache directly for them. On every version, the caches of a
+ * {@code CachePut} operation are wrapped too, so that the interceptor recognizes their puts.
  *
  * @param cachePutCall the call whose {@code CachePut} operation has this cache, if any
  */

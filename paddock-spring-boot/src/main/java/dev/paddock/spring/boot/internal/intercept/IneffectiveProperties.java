@@ -42,9 +42,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ObjectUtils;
 
-/**
- * Warns of cache properties that have no effect, conflict with each other, or name no known cache.
- */
+/** Warns of cache properties that have no effect, conflict, or name no known cache. */
 final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
@@ -101,8 +99,7 @@ final class IneffectiveProperties {
       findings.addAll(new AdoptedOptions(name, properties).conflicts());
     }
     for (String name : properties.getCaches().keySet()) {
-      // Skip the map entries that Spring derives from environment variables. Those are checked
-      // below.
+      // Skip entries that come from environment variables, which the next loop checks.
       if (!known.contains(name)
           && NamedSettings.variables(name, properties).stream()
               .noneMatch(each -> each.cache().equals(name))) {
@@ -188,7 +185,6 @@ final class IneffectiveProperties {
     }
   }
 
-  /** Warns that the process-wide limits apply only to the caches of the Paddock bean. */
   private void checkProcessLimits(Collection<Verdict> verdicts) {
     boolean others =
         !cacheAsideNames.isEmpty()

@@ -185,7 +185,8 @@ final class MethodLoad {
   }
 
   private CompletableFuture<@Nullable Object> fillLocalCachesAfterWait(@Nullable Object value) {
-    // Skip this with one of Paddock's own caches, because its plain hits arrive here too.
+    // Do not fill local caches if the method uses one of Paddock's own caches. Ordinary hits in
+    // those caches also reach this code, and would each cause a put.
     if (targets.stream().anyMatch(target -> target.entry instanceof NativeEntry)
         || !fillLocalCaches(value)) {
       return completedFuture(value);
@@ -207,7 +208,7 @@ final class MethodLoad {
 
   /**
    * Puts another caller's result into this process's local caches, because that load may have run
-   * elsewhere. Returns whether anything was put.
+   * in another process. Returns whether anything was put.
    */
   private boolean fillLocalCaches(@Nullable Object value) {
     storingOperations =

@@ -81,7 +81,7 @@ final class ObservedLoad {
     return result;
   }
 
-  /** Starts counting a load. The returned action ends it, and each subscriber may safely run it. */
+  /** Starts counting a load. The returned action ends the count, and is safe to run repeatedly. */
   private Runnable start() {
     Queue<Runnable> ends =
         new ConcurrentLinkedQueue<>(missedCaches.stream().map(Observation::startLoad).toList());

@@ -97,8 +97,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       Object target,
       Class<?> targetClass) {
     CacheOperationMetadata metadata = getCacheOperationMetadata(operation, method, targetClass);
-    // Resolve coordinated caches without their proxies: this interceptor revokes the leases for its
-    // writes itself.
+    // Resolve coordinated caches without their lease-revoking proxies, because this interceptor
+    // already revokes leases before it writes.
     Operation context =
         protection().foreignCaches().isOn()
             ? ForeignCaches.withoutInterception(
@@ -217,8 +217,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   /**
-   * Serves {@code sync} before Spring Framework 6.2, where it would reach the writer as a get and a
-   * put. After a miss, the loader is a protected load like that of any other method.
+   * Serves a blocking {@code sync} method before Spring Framework 6.2, where the cache writer sees
+   * only a get and a put. After a miss, the load is protected like that of any other method.
    */
   @SuppressWarnings("unchecked")
   <T> @Nullable T getThenLoad(Cache cache, Object key, Callable<T> loader) {
@@ -432,12 +432,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return (!isCacheable() || isConditionPassing(value)) && super.canPutToCache(value);
     }
 
-    /** Returns a fresh context for early evaluation, since Spring caches the key and condition. */
+    /** Returns a copy to evaluate ahead of Spring, as a context caches its key and condition. */
     public Operation copy() {
       return copyFactory.get();
     }
 
-    /** Evaluates the condition, but returns false to make Spring skip work that Paddock does. */
+    /** Evaluates the condition, but returns false if Paddock does the read and put for Spring. */
     @Override
     public boolean isConditionPassing(@Nullable Object result) {
       if (!isCacheable()) {

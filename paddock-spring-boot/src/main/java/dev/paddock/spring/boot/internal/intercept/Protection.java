@@ -173,8 +173,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   }
 
   /**
-   * Prepares a cache that may have been unknown at startup. It adopts an application's cache, or
-   * declares the method's value type to one of Paddock's own.
+   * Prepares a cache that may have been unknown at startup. An application's cache is adopted. For
+   * one of Paddock's own caches, the method's value type is registered.
    */
   void prepareCache(Cache cache, CacheOperation operation, Method method, Class<?> target) {
     Object backend = nativeCache(cache);
@@ -204,7 +204,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     try {
       return cache.getNativeCache();
     } catch (RuntimeException e) {
-      // Ignore the failure: Spring never calls getNativeCache here, so a custom cache may throw.
+      // Ignore the failure. Spring's interceptor never calls this getter, so a cache may reject it.
       return null;
     }
   }

@@ -65,8 +65,8 @@ public final class ProtectionSummary {
   private final Set<String> annotatedNames = new HashSet<>();
 
   /**
-   * Maps each cache to a protected cache that methods read before it, or to itself if some method
-   * reads no protected cache before it.
+   * Maps a cache's name to the first protected cache that a method reads before it. A name maps to
+   * itself if at least one method reaches that cache without first reading a protected one.
    */
   private final Map<String, String> firstProtectedCacheByName = new HashMap<>();
 
@@ -88,7 +88,7 @@ public final class ProtectionSummary {
   }
 
   void start(List<CacheAspectSupport> all) {
-    // Prefer the application's own interceptors, because Spring's bean then exists but is unused.
+    // If the application has its own interceptors, ignore the default one, which goes unused.
     List<CacheAspectSupport> custom =
         all.stream().filter(each -> !(each instanceof ProtectingCacheInterceptor)).toList();
     List<CacheAspectSupport> aspects = custom.isEmpty() ? all : custom;
@@ -172,7 +172,6 @@ public final class ProtectionSummary {
             : verdict.equals(Verdict.UNKNOWN));
   }
 
-  /** Lists a lazy bean's methods without creating it. */
   private void inspectLazy(String name, List<CacheAspectSupport> aspects) {
     try {
       Class<?> type =
@@ -389,7 +388,7 @@ public final class ProtectionSummary {
     return names.isEmpty() && !caches.containsValue(Verdict.NATIVE) ? Set.of("") : names;
   }
 
-  /** Returns the reason if none of a method's caches has protection on, and otherwise null. */
+  /** Returns why protection is off for all of a method's caches, or null if it is on for any. */
   private @Nullable String whySwitchedOff(String method) {
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     String reason = null;

@@ -49,7 +49,7 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
   @Override
   public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {}
 
-  /** Makes this bean stop, and so start relaying, just before the final replay of failed writes. */
+  /** Stops this bean just before {@link ShutdownReplay}. Stopping turns the log relay on. */
   @Override
   public int getPhase() {
     return 2;

@@ -26,15 +26,12 @@ import org.springframework.context.SmartLifecycle;
  * beans are destroyed is too late, because Spring has stopped the connection factories by then.
  */
 public final class ShutdownReplay implements SmartLifecycle {
-  /**
-   * How long Redis must be silent before shutdown gives up on it, even with a shorter command
-   * timeout.
-   */
+  /** The minimum time that shutdown waits for a reply, even if the command timeout is shorter. */
   private static final Duration MIN_REPLY_TIMEOUT = Duration.ofSeconds(1);
 
   private final ConfigurableListableBeanFactory beans;
 
-  /** The time limit for retrying writes, applied to the usual and then to a second connection. */
+  /** The time limit for each round of retries: on the usual connection, then on a spare one. */
   private final Duration stepTimeout;
 
   private volatile boolean running;
@@ -48,10 +45,7 @@ public final class ShutdownReplay implements SmartLifecycle {
     this.beans = beans;
   }
 
-  /**
-   * Makes this bean stop after the web server has drained, and just before the connection factories
-   * in phase 0.
-   */
+  /** Stops this bean after the web server drains, but before the connection factories (phase 0). */
   @Override
   public int getPhase() {
     return 1;
@@ -106,7 +100,7 @@ public final class ShutdownReplay implements SmartLifecycle {
   private static CompletableFuture<?> finishLoads(AdoptedStore store) {
     FactoryRoute route = store.route();
     CompletableFuture<?> released = releaseLeases(store.paddock());
-    // Redis has never replied, so there are no leases to release.
+    // Do not wait if Redis has never replied, because no load can have obtained a lease.
     if (!route.hasReplied()) {
       return CompletableFuture.completedFuture(true);
     }

@@ -19,9 +19,9 @@ import org.springframework.core.MethodClassKey;
 import org.springframework.util.StringUtils;
 
 /**
- * Protects Paddock's own caches behind an application's subclass of the cache interceptor, by
- * setting {@code sync} where Spring allows it. {@code SubscriberContexts} preserves the Reactor
- * context.
+ * Sets {@code sync=true} on cacheable methods where Spring allows it. This protects Paddock's own
+ * caches when the application subclasses the cache interceptor, which Paddock then cannot replace.
+ * {@code SubscriberContexts} preserves the Reactor context.
  */
 final class SyncCacheOperationSource implements CacheOperationSource {
   private final CacheOperationSource source;
