@@ -16,11 +16,12 @@
  *       change log, which {@code WatchedChangeLog} bypasses while only the log is unavailable.
  * </ul>
  *
- * <p>A value records the versions of its markers, and each cache logs its recent tag invalidations.
- * Recreating a lost marker with the current time would load every value with a new tag twice, and
- * recreating it with the load's start would forget an invalidation during that load. The log tells
- * these cases apart. Every write reads its markers first, because cached versions would waste the
- * loads after a flush.
+ * <p>A <em>marker</em> records the last invalidation of a tag or cache, and a value records the
+ * versions of its markers. A missing marker is either new or lost. Creating it with the current
+ * time would load every value with a new tag twice, and creating it with the load's start time
+ * would forget an invalidation during that load. Each cache therefore logs its recent tag
+ * invalidations, which tells the two cases apart. Every write reads its markers first, because
+ * after a flush, values stored with cached versions would be rejected.
  */
 @NullMarked
 package dev.paddock.internal.entry;

@@ -12,8 +12,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Completes the futures of callers on the executor. Their dependent stages may block, which on a
- * store's I/O thread or the timer would stop the renewal of every lease.
+ * Completes callers' futures on the executor, because their dependent stages may block. Blocking a
+ * store's I/O thread or the timer thread would stop the renewal of every lease.
  */
 final class CallerExecutor implements Executor {
   private final Environment env;

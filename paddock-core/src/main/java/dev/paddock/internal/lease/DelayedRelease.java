@@ -58,7 +58,7 @@ final class DelayedRelease {
     this.retryNanos = retryNanos;
   }
 
-  /** Extends the lease, or releases it when due. Reports whether it was ours; null if unknown. */
+  /** Extends or, when due, releases the lease. Reports if it was still held (null: unknown). */
   void extendOrRelease(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
     if (untilNanos - now <= 0 || engine.isClosed()) {
@@ -84,9 +84,9 @@ final class DelayedRelease {
                 warnIfEarly(
                     engine.env().nanoTime(),
                     "the store has lost it, so another holder may already have run");
-                // A minority of Redlock servers may still have the lease. If the hold was
-                // confirmed, leave it there: it keeps others out while restarted servers cannot
-                // vote.
+                // A minority of Redlock servers may still have the lease. If an earlier extension
+                // succeeded, release it only when the hold ends: it keeps other holders out while
+                // restarted servers cannot vote.
                 if (confirmed) {
                   scheduleExtendOrRelease(Long.MAX_VALUE);
                 } else {

@@ -102,9 +102,6 @@ final class HeldLease implements Lease {
     }
   }
 
-  /**
-   * Starts the expiry timer and any renewal, and subscribes to losses if the store reports them.
-   */
   void start() {
     lock.lock();
     try {
@@ -139,7 +136,6 @@ final class HeldLease implements Lease {
     return Math.max(leaseTimeMillis, (holdLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
   }
 
-  /** Returns {@link #wantedMillis}, clamped to the range that the store can grant. */
   private long leaseMillis() {
     return LeaseTerms.clampToStore(wantedMillis(), engine.store());
   }
@@ -198,7 +194,8 @@ final class HeldLease implements Lease {
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean lastsLongEnough() {
-    // Allow 10% slack for renewFor, which is only an upper bound, and about 1% otherwise.
+    // The lease may end 10% of its length before renewFor, which is only an upper bound. If the
+    // full duration is required, allow only about 1%.
     long leaseMillis = leaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;

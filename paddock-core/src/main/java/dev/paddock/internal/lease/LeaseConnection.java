@@ -52,7 +52,6 @@ public final class LeaseConnection {
     }
   }
 
-  /** Returns the engine, or throws an exception that names the lease if the store is not open. */
   public LeaseEngine engine(String name) {
     LeaseEngine engine = opener.openedStore();
     if (engine == null) {
@@ -61,7 +60,6 @@ public final class LeaseConnection {
     return engine;
   }
 
-  /** Runs an operation on the engine, or returns a failed future if the store is not open. */
   public <T> CompletableFuture<T> withEngine(
       String name, Function<LeaseEngine, CompletableFuture<T>> operation) {
     LeaseEngine engine = opener.openedStore();
@@ -84,7 +82,6 @@ public final class LeaseConnection {
     return engine == null ? List.of() : engine.held();
   }
 
-  /** Closes the engine and the environment, and stops any attempt to connect. */
   public void close() {
     LeaseEngine engine = opener.stopRetrying();
     if (engine == null) {

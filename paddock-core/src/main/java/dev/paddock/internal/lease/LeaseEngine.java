@@ -64,7 +64,6 @@ public final class LeaseEngine {
   private final LeaseIdentity identity;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** The store's answer to an attempt to acquire a lease. */
   sealed interface Answer {}
 
   /** A granted lease. Its validity counts from when the request was sent. */
@@ -78,7 +77,7 @@ public final class LeaseEngine {
   /** The arguments of a {@link #release} that has not been sent yet. */
   record Release(String name, String owner, long retryNanos, Consumer<@Nullable Boolean> then) {}
 
-  /** A release that is retried in the background. {@code held} is false after a failed acquire. */
+  /** A release that is retried in the background. */
   private record CleanUp(
       String name, String owner, long untilNanos, boolean held, long pauseMillis) {
     CleanUp withPause(long millis) {
@@ -160,7 +159,6 @@ public final class LeaseEngine {
     LOGGER.log(System.Logger.Level.ERROR, "a lease queue task failed", error);
   }
 
-  /** Runs an application callback on the executor, and logs any exception. */
   void execute(Runnable task) {
     try {
       env.executor().execute(() -> runLogged(task));
@@ -370,11 +368,11 @@ public final class LeaseEngine {
   }
 
   /**
-   * Sends a lock's pending releases now. The stage is true if one of them may have freed a lease
-   * that this process had left behind.
+   * Sends a lock's pending background releases now. Completes with true if any of them may have
+   * freed a lease that this process still had in the store.
    */
   private CompletionStage<Boolean> flushCleanUps(String name) {
-    // Iterates over a copy, because a release that fails immediately joins the queue again.
+    // Iterate over a copy, because a release that fails immediately joins the queue again.
     if (!pausedCleanUps.isEmpty()) {
       pausedCleanUps.stream()
           .filter(c -> c.name().equals(name))
@@ -529,7 +527,7 @@ public final class LeaseEngine {
     }
   }
 
-  /** Fails an attempt, because an empty result would imply that another owner holds the lock. */
+  /** Fails an attempt. Used where an empty result would wrongly imply that the lock is held. */
   private void failAcquire(String name, String why, StoreCallback<Answer> answer) {
     gateway.fail(
         "ACQUIRE",
@@ -548,7 +546,6 @@ public final class LeaseEngine {
     return lease;
   }
 
-  /** Returns the valid leases, sorted by name. */
   public List<Lease> held() {
     return held.stream()
         .filter(HeldLease::isValid)
@@ -662,7 +659,6 @@ public final class LeaseEngine {
         name);
   }
 
-  /** Schedules a task, or drops it if the timer has shut down. */
   Environment.Timer schedule(Runnable task, long delayNanos) {
     try {
       return env.schedule(task, delayNanos);

@@ -108,7 +108,6 @@ final class LeaseQueue {
         });
   }
 
-  /** Fails all waiters. */
   void close() {
     serial.execute(
         () -> {
@@ -133,7 +132,6 @@ final class LeaseQueue {
     engine.releaseQueue(this);
   }
 
-  /** Stops polling if no waiters are left, and unsubscribes unless {@link #linger} delays that. */
   private void stopIfIdle() {
     if (!waiters.isEmpty()) {
       return;
@@ -201,7 +199,8 @@ final class LeaseQueue {
         DirectCalls.releaseUnused(lease);
       }
       leftMillis = grant.validMillis();
-      // Reset the limits on local handovers only if this process had to wait its turn for the lock.
+      // Start a new turn, with a fresh allowance of local handovers, only if this process had to
+      // wait for the lock.
       if (waitedForTurn && !handingOver) {
         handovers = 0;
         sliceStartNanos = engine.env().nanoTime();
@@ -209,11 +208,13 @@ final class LeaseQueue {
         handovers++;
       }
       waitedForTurn = false;
-      // Ask again so that the store learns of the other waiters, unless subscribing will do so.
+      // Send another request, so that the store learns of the remaining waiters. Skip it if a new
+      // subscription or the local holder's release will trigger one anyway.
       retryImmediately = !storeKnowsOfWaiters && subscription != null && localHolder == null;
     } else {
       storeKnowsOfWaiters = error == null;
-      // Retry after a failed handover, because its cleanup may free the lock without notification.
+      // Retry after a failed handover, because the background release that follows may free the
+      // lock without notifying this process.
       retryImmediately |= handingOver && error != null;
       if (waiter.timedOut && waiters.contains(waiter)) {
         giveUp(waiter);

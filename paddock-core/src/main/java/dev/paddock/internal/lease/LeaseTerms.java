@@ -17,7 +17,6 @@ public final class LeaseTerms {
 
   private LeaseTerms() {}
 
-  /** Checks that a duration is between {@code minMillis} and 365 days. */
   public static Duration checkDuration(Duration value, String option, long minMillis) {
     requireNonNull(value, option);
     if (value.compareTo(Duration.ofMillis(minMillis)) < 0 || value.compareTo(MAX_DURATION) > 0) {

@@ -26,7 +26,6 @@ public final class LeasedWork {
   private final Object leaseLock;
   private final LeaseEngine engine;
 
-  /** Creates a runner. {@code source} identifies the calling lock to nested calls. */
   public LeasedWork(Object leaseLock, LeaseEngine engine) {
     this.leaseLock = leaseLock;
     this.engine = engine;
@@ -137,7 +136,6 @@ public final class LeasedWork {
                 }));
   }
 
-  /** Releases the lease, then runs the callback on the executor. */
   private void releaseThen(WorkScope scope, Consumer<LeaseOutcome> then) {
     CompletionStage<LeaseOutcome> ending = scope.end();
     ending.thenAcceptAsync(then, engine.callerExecutor());

@@ -33,7 +33,6 @@ public final class LossInterrupter {
     return interrupter;
   }
 
-  /** Interrupts the thread once, unless the work has ended. */
   public void interrupt() {
     lock.lock();
     try {

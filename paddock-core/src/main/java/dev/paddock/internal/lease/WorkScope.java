@@ -51,7 +51,6 @@ public final class WorkScope {
       Class<S> kind, BiFunction<Object, Lease, S> begin) {
     List<S> shared = new ArrayList<>();
     for (WorkScope scope = CURRENT.get(); scope != null; scope = scope.outer) {
-      // Skip a lease that the work has already released.
       if (scope.lease.outcome().orElse(null) == LeaseOutcome.RELEASED) {
         continue;
       }

@@ -9,7 +9,7 @@
  *   <li>{@code LeaseEngine} acquires and cleans up, and {@code LeaseQueue} waits and hands over.
  *   <li>{@code HeldLease} tracks validity, renewal and loss, and {@code LeasedWork} runs work under
  *       a lease.
- *   <li>{@code LeaseTerms} holds the durations, {@code LeaseIdentity} the label and token epoch,
+ *   <li>{@code LeaseTerms} holds the durations, {@code LeaseIdentity} the label and token offset,
  *       and {@code DelayedRelease} the minimum hold.
  *   <li>{@code CallerExecutor} completes the public futures, and {@code DirectCalls} bypasses it
  *       for blocking callers.

@@ -27,7 +27,10 @@ final class BlockedCalls {
   /** Token for a possible deadlock: a permit holder is stuck on a cache outside this limit. */
   static final String POSSIBLE_DEADLOCK = "B";
 
-  /** Token for a reserved permit in use, sent for processes that have not reserved one. */
+  /**
+   * Token sent while the reserved permit is in use. It keeps this process's report active, so that
+   * processes without a reserved permit continue to leave one permit free.
+   */
   static final String RESERVED = "R";
 
   static final long DEADLOCK_SUSPICION_NANOS = 1_000_000_000L;

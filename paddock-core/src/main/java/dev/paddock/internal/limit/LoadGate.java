@@ -54,7 +54,6 @@ public final class LoadGate {
       return maxRunning != NO_LIMIT;
     }
 
-    /** Returns whether the cache or the process has a limit. */
     public boolean isLimited() {
       return maxRunning != NO_LIMIT || cacheMaxRunning != NO_LIMIT;
     }

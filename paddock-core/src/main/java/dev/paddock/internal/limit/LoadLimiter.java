@@ -59,7 +59,7 @@ public final class LoadLimiter {
   private @Nullable PermitLease reservedLease;
   private final BlockedCalls blocked = new BlockedCalls();
 
-  /** All waiting requests. The five sets below are subsets of this one. */
+  /** All waiting requests. The other sets of requests below are subsets of this one. */
   private final Set<Permit> queued = new LinkedHashSet<>();
 
   private final Set<Permit> foreground = new LinkedHashSet<>();
@@ -360,7 +360,8 @@ public final class LoadLimiter {
 
   private void report() {
     int wanted = running + foreground.size() + refreshes.size();
-    // Count refreshes as urgent too if they may be holding up callers at maxConcurrentLoads.
+    // While callers wait for a maxConcurrentLoads permit, report refreshes as urgent too, because
+    // the refreshes may hold those permits.
     int urgent =
         !foregroundAtBulkhead.isEmpty()
             ? wanted

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The fleet-wide load limits of one Paddock, by name. Caches are added one at a time. */
+/** The fleet-wide load limits of one Paddock, by name. Limits must not be added concurrently. */
 public final class LoadLimiters {
   private final EngineContext engine;
   private final Map<String, LoadLimiter> byName = new ConcurrentSkipListMap<>();
@@ -22,7 +22,7 @@ public final class LoadLimiters {
     this.engine = engine;
   }
 
-  /** Finds or creates the limiter for a cache that is being built; {@link #add} registers it. */
+  /** Finds or creates a cache's limiter. Call {@link #add} once the cache has been built. */
   public @Nullable LoadLimiter limiter(String cache, @Nullable LoadLimit limit) {
     if (limit == null) {
       return null;
@@ -51,7 +51,6 @@ public final class LoadLimiters {
     return byName.values().stream().map(LoadLimiter::state).toList();
   }
 
-  /** Releases the unused permits of all limits, because the process is stopping. */
   public List<CompletableFuture<Boolean>> stop() {
     return byName.values().stream().map(limiter -> limiter.leave(true)).toList();
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A load's request for a permit of a {@link LoadLimiter}, and the permit once it is granted. Its
- * fields are confined to the limiter's serialized tasks.
+ * mutable, non-volatile fields are confined to the limiter's serialized tasks.
  */
 public final class Permit {
   public enum Outcome {
@@ -39,7 +39,7 @@ public final class Permit {
     boolean hasDbConnection;
     @Nullable Permit permit;
 
-    /** Gives up the key's lease when another process's loader needs the key while it is queued. */
+    /** Releases the queued load's lease. Runs if a loader in another process needs the key. */
     final Runnable yieldLease;
 
     public KeyDemand(StoreKey keyDigest, Runnable yieldLease) {
@@ -55,7 +55,7 @@ public final class Permit {
   final int maxQueued;
   final long startNanos;
 
-  /** The permits of the loaders that wait for this load. */
+  /** The permits of the loaders that wait for this load, which it may borrow. */
   final Set<Permit> borrowablePermits = new LinkedHashSet<>();
 
   boolean foreground;
@@ -67,7 +67,7 @@ public final class Permit {
   /** Whether the store has answered a request for the reserved permit since this load queued. */
   boolean reserveRequestAnswered;
 
-  /** Whether this is the permit reserved for loads with a database connection. */
+  /** Whether this is the permit that is reserved for loads with a database connection. */
   boolean reserved;
 
   /** Whether the load is still waiting for its {@code maxConcurrentLoads} permit. */

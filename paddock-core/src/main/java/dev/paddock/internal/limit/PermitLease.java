@@ -89,7 +89,6 @@ final class PermitLease {
   private long subscribedNanos;
   private Environment.Timer timer = () -> {};
 
-  /** Creates an empty lease, for either the ordinary permits or the reserved one. */
   PermitLease(
       EngineContext engine,
       String cache,
@@ -113,7 +112,7 @@ final class PermitLease {
     this.lastReply = new PermitReply(0, size, 0, 0, false, false, List.of());
   }
 
-  /** Shrinks this lease by the reserved permit, which has a lease of its own. */
+  /** Lowers the limit's size by one, because the reserved permit is leased separately. */
   void excludeReservedPermit() {
     reservedPermits = 1;
     size--;
@@ -130,7 +129,6 @@ final class PermitLease {
     return !reserve.usingLocalShare || localPermitShare() > 1;
   }
 
-  /** Returns how many loads this process may run concurrently. */
   int allowedLoads() {
     return usingLocalShare || isValid(leaseStartNanos) ? allowedLoads : 0;
   }
@@ -194,7 +192,7 @@ final class PermitLease {
                 () -> {
                   if (replyCount == before) {
                     outageSuspected = false;
-                    // Force a request even if idle, because only a reply ends the fallback.
+                    // Send a report even if idle: only a reply ends the use of the local share.
                     reportDue = true;
                     fallBack(UNREACHABLE);
                   }
@@ -340,8 +338,8 @@ final class PermitLease {
   }
 
   /**
-   * Handles a failed permit request. The first failure is retried immediately. After that, a
-   * process that needs permits falls back on its share of the limit.
+   * Handles a failed report. It is retried immediately, unless the previous report or another
+   * recent command failed too. In that case, a process that needs permits falls back on its share.
    */
   private void onFailure(boolean lastTry) {
     lastReportFailed = !isIdle();
@@ -386,8 +384,8 @@ final class PermitLease {
   }
 
   /**
-   * Subscribes to permit notifications. Only registered processes do, because the store counts
-   * subscribers to detect that it has lost the limit's record.
+   * Subscribes to permit notifications. A process subscribes only after it has registered, because
+   * the store takes a limit with subscribers but no record to mean that the record was lost.
    */
   private void subscribe() {
     long now = engine.env().nanoTime();

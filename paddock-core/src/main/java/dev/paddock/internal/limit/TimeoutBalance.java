@@ -20,9 +20,7 @@ public final class TimeoutBalance {
   /** The cap on {@link #netTimeouts}, so that a recovery is noticed quickly. */
   public static final int MAX_TIMEOUTS = 3;
 
-  /**
-   * If no other load ends, the balance lasts this many times as long as the last timed-out load.
-   */
+  /** If no further load ends, the balance expires after this multiple of the last timeout. */
   private static final int IDLE_EXPIRY_FACTOR = 10;
 
   private static final int RECOVERY_EXPIRY_FACTOR = 2;

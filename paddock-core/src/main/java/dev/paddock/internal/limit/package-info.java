@@ -19,8 +19,8 @@
  *
  * <p>The permit that is reserved for callers with a database connection is a limit of its own. With
  * equal shares of one limit, a process whose share is stuck waiting for its pool would never get
- * another permit. It is reserved from the start, because by the time it is needed every permit may
- * be stuck.
+ * another permit. The permit is reserved at startup, because by the time it is needed every permit
+ * may be stuck.
  */
 @NullMarked
 package dev.paddock.internal.limit;

@@ -48,7 +48,7 @@ final class BatchPermit<K, V> {
     return claims.isEmpty() ? null : new BatchPermit<>(cache, runs, claims);
   }
 
-  /** Requests the permit. The callback gets the remaining loads once it is granted or unneeded. */
+  /** Requests the permit, and passes on the remaining loads when it is granted or not needed. */
   void request(Consumer<Set<LoadRun<K, V>>> then) {
     serial.execute(
         () -> {

@@ -141,7 +141,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         LockSupport.park(this);
         if (Thread.interrupted()) {
           interrupted = true;
-          // Keep waiting if this caller has already loaded: storing the value has a timeout.
+          // Keep waiting if this caller's loader has returned. Only storing the value remains, and
+          // that has a timeout.
           if (!loaded) {
             end(
                 new Failed(

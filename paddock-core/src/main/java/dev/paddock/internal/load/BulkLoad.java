@@ -98,7 +98,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
    * @param callerContext the context to restore around the bulk loader
    * @param onKeysCollected runs when no key is expected any longer, before the ready keys are
    *     loaded
-   * @param onIdle runs when no key is expected, ready or loading, which may have changed by then
+   * @param onIdle runs when no key is expected, ready or loading; new keys may arrive concurrently
    */
   public BulkLoad(
       CacheParts<K, V> cache,

@@ -79,7 +79,7 @@ public record CacheParts<K, V>(
         limiter);
   }
 
-  /** Checks for Caffeine, which the artifact for adopted caches does not include. */
+  /** Throws if Caffeine is missing. The artifact for adopted caches does not include it. */
   private static void requireCaffeine(String cache) {
     try {
       Class.forName("com.github.benmanes.caffeine.cache.Caffeine");

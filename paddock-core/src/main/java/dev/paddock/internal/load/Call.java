@@ -64,7 +64,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   private @Nullable Runnable endKeyWait;
   private List<Runnable> endOtherLimitWaits = List.of();
 
-  /** Links the calls that share a read. Written by {@code ReadCoalescer}. */
+  /** The next call that shares the same read of the store. Written by {@code ReadCoalescer}. */
   public @Nullable Call<K, V> nextInBatch;
 
   /** The key's near cache invalidation counter before the first read. Set by {@code ReadPath}. */
@@ -103,12 +103,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
             : nested ? LoadStack.permits() : List.of();
   }
 
-  /**
-   * Reports an avoided load if the call has missed or waited, unless it is a {@link ClaimCall}.
-   * Returns false if the call should be reported as a hit instead.
-   */
+  /** Reports an avoided load if the call missed or waited. Returns false if it was a hit. */
   public boolean reportAvoidedLoad(CacheEvents events) {
-    // Report nothing for a ClaimCall. Its caller may still reject the value, and reports the event.
+    // Treat a ClaimCall as reported: its caller may still reject the value, and reports the event
+    // itself.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
       events.loadAvoided(storeKey, waited);
@@ -226,9 +224,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /**
-   * Returns the loader that refreshes the key once this caller no longer waits. A bulk read's
-   * background batch then waits for this key, so the flight must either run the loader or skip the
-   * key.
+   * Returns the loader for a background refresh of the key. For a bulk read, calling this makes the
+   * background batch wait for the key, so the flight must either run the loader or {@linkplain
+   * BulkLoad#stopWaitingFor skip the key}.
    */
   public @Nullable Loader<K, V> backgroundLoader() {
     return loader;
@@ -258,7 +256,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     staleFallback = null;
   }
 
-  /** Returns whether the caller has a usable value, and refreshes it if it gets the lease. */
+  /** Returns whether the caller already has a usable value, and only wants to refresh it. */
   boolean isRefreshing() {
     return refreshing;
   }
@@ -273,7 +271,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return policy.isValid(storeKey, entry, startNanos, hasCheckedTagsOf(entry));
   }
 
-  /** Returns whether this call has already checked the tags of an equivalent entry. */
   private boolean hasCheckedTagsOf(StoredEntry entry) {
     StoredEntry passed = tagCheckedEntry;
     return passed != null
@@ -334,7 +331,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     }
   }
 
-  /** Reports this wait to the other load limits whose permits the enclosing loaders hold. */
+  /** Reports this wait to every other load limit of which an enclosing loader holds a permit. */
   void registerWaitWithOtherLimits(@Nullable LoadLimiter own) {
     if (!permits.isEmpty()) {
       endOtherLimitWaits =

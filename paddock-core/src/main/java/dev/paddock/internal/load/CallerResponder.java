@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the waits of a {@link Flight}'s callers: with a value, with a failure, or by sending it to
+ * Ends the waits of a {@link Flight}'s callers: with a value, with a failure, or by sending them to
  * another flight. Has no state, and runs in the flight's serialized tasks.
  */
 final class CallerResponder<K, V> {
@@ -41,7 +41,7 @@ final class CallerResponder<K, V> {
     this.storeCondition = storeCondition;
   }
 
-  /** Answers with a fresh entry from the store, which is null if it is unreadable. */
+  /** Answers the calls with a fresh entry from the store. An unreadable entry is passed as null. */
   void serve(List<Call<K, V>> served, @Nullable StoredEntry entry) {
     for (Call<K, V> call : served) {
       callers.endWait(call, WaitEnd.ANSWERED);
@@ -97,10 +97,7 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /**
-   * Ends waits for a permit when loads keep timing out; see {@link
-   * WaitPolicy#stopsWaitingForPermit}.
-   */
+  /** Refuses each caller that {@link WaitPolicy#stopsWaitingForPermit} selects. */
   void endFutileWaits() {
     for (Call<K, V> call : callers.all()) {
       if (table.waitPolicy.stopsWaitingForPermit(call) && callers.remove(call)) {

@@ -91,7 +91,6 @@ final class Callers<K, V> {
     return List.copyOf(lateArrivals);
   }
 
-  /** Returns all callers in a new, mutable list, with the late arrivals last. */
   List<Call<K, V>> all() {
     List<Call<K, V>> all = new ArrayList<>(earlyArrivals.size() + lateArrivals.size());
     earlyArrivals.forEach(all::add);
@@ -143,7 +142,7 @@ final class Callers<K, V> {
     }
   }
 
-  /** Starts a caller's wait, unless it is waiting. {@code maxWait} counts from the call's start. */
+  /** Starts a caller's wait if it has not begun. {@code maxWait} counts from the call's start. */
   void startWait(Call<K, V> call) {
     Timers timers = call.timers();
     if (timers.waitingSinceNanos != NOT_WAITING) {
@@ -194,7 +193,6 @@ final class Callers<K, V> {
     }
   }
 
-  /** Starts a caller's load timeout, replacing any earlier one. */
   void startLoadTimer(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
     cancelLoadTimer(call);
     Runnable expire =

@@ -84,7 +84,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return true;
   }
 
-  /** Ends the wait, so that each caller requests its own load on its own thread, in parallel. */
+  /** Ends the wait, so that the caller requests a load of its own, on its own thread. */
   @Override
   boolean tryLoadAlone() {
     onNotGranted(null);

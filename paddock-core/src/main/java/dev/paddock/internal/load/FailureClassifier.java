@@ -31,7 +31,7 @@ public final class FailureClassifier {
   private static final String WEB_CLIENT =
       "org.springframework.web.reactive.function.client.WebClientResponseException";
 
-  /** The built-in rules for overloads. A match of an excluding rule overrides all others. */
+  /** The built-in rules. If a rule that excludes an overload matches, it overrides all others. */
   private static final List<Rule> RULES =
       List.of(
           // Any client
@@ -85,7 +85,10 @@ public final class FailureClassifier {
           grpcOverloadRule("DEADLINE_EXCEEDED"),
           grpcOverloadRule("UNAVAILABLE"));
 
-  /** Warnings omit these types, because listing one as an overload would match every failure. */
+  /**
+   * Generic wrappers, which warnings omit. A user who copied one from a warning into the list of
+   * overload exceptions would make every failure count as an overload.
+   */
   private static final List<String> WRAPPERS =
       List.of(
           "java.util.concurrent.CompletionException",
@@ -186,9 +189,9 @@ public final class FailureClassifier {
   }
 
   /**
-   * Recognizes DBCP2's timeout, which has no type of its own. Applications also throw {@code
-   * NoSuchElementException}, so the pool must have created it. Tomcat has a repackaged copy of that
-   * pool.
+   * Recognizes DBCP2's timeout, whose cause is a plain {@code NoSuchElementException}. Applications
+   * throw that type too, so this checks that the pool created it. Matching only the end of the
+   * pool's class name also covers Tomcat's repackaged copy.
    */
   private static boolean isFromCommonsPool(Throwable failure) {
     Throwable cause = failure.getCause();
@@ -218,8 +221,8 @@ public final class FailureClassifier {
   }
 
   /**
-   * Recognizes HikariCP's timeout, which carries the cause and state of its last failure to
-   * connect, if any. MariaDB's driver uses the same type for statement errors, such as a SIGNAL.
+   * Tells HikariCP's timeout from MariaDB's statement errors, such as a SIGNAL, which have the same
+   * type. The timeout carries the cause and SQL state of the last failure to connect, if any.
    */
   private static boolean gotNoConnection(Throwable failure) {
     return failure.getCause() != null || isAboutTheConnection(failure);

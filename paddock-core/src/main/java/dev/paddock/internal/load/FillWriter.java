@@ -31,8 +31,8 @@ final class FillWriter {
   private final LeaseSizing leaseSizing;
 
   /**
-   * For each key, the owner of the latest unanswered release that reports an {@link
-   * UnstoredOutcome}.
+   * The lease owner of each key's latest release that reports an {@link UnstoredOutcome}. An entry
+   * is removed when that release succeeds or fails.
    */
   private final Map<StoreKey, String> pendingOutcomeReports = new ConcurrentHashMap<>();
 
@@ -187,7 +187,7 @@ final class FillWriter {
                     key, lease.owner, lease.epoch, millis, graceMillis(lease.leaseMillis()), note),
         (outcome, error) -> {
           if (outcome == ExtendOutcome.INVALIDATED) {
-            // The waiters cannot see the new status, so release the lease to wake them.
+            // The store rejected the status update, so wake the waiters by releasing the lease.
             releaseEarly(key, lease.owner);
           }
           done.complete(outcome == ExtendOutcome.EXTENDED);

@@ -266,7 +266,7 @@ public final class Flight<K, V> {
         supervisor.addWaiter(call);
       }
       case BACKING_OFF -> {
-        // Try the store again unless it failed for this call too, because it may have recovered.
+        // The store may have recovered, so skip it only if it has already failed for this call.
         acquisition.skipStore(call.nextAttempt.hasStoreFailed());
         addLate(call);
         acquire();
@@ -392,7 +392,8 @@ public final class Flight<K, V> {
   void onHit(@Nullable StoredEntry entry) {
     List<Call<K, V>> served = callers.earlyArrivals();
     List<Call<K, V>> again = callers.lateArrivals();
-    // Serve the callers before finish(), which makes a system call to unsubscribe.
+    // Serve the callers first, so that they do not wait for finish() to unsubscribe (a system
+    // call).
     table.stopJoins(key, this);
     table.unregister(this);
     responder.serve(served, entry);
@@ -479,8 +480,7 @@ public final class Flight<K, V> {
 
   /**
    * Ends the flight because the engine is closing or nobody can run the load. Callers fail unless
-   * their value is already loaded or their thread is in the loader. The lease has already been
-   * released.
+   * their value is already loaded or their thread is in the loader. Does not release the lease.
    */
   void abort() {
     lease.forget();

@@ -12,15 +12,15 @@ enum FlightMode {
   BYPASS,
   /**
    * A transaction's load of a key in {@linkplain KeysInDoubt doubt}. It takes over the lease, so
-   * that its value replaces those of older loads, and leaves that value unconfirmed, so that no
-   * waiter gets it.
+   * its value replaces those of older loads. The value is stored as unconfirmed, which keeps
+   * waiters from using it.
    */
   IN_DOUBT,
   /** One caller's extra load after {@code maxWait}, as {@code Otherwise.LoadDegraded} requests. */
   DEGRADED,
   /** A load without a lease. No further caller can join it, and nothing is stored. */
   PRIVATE,
-  /** One caller's early refresh of an adopted value, which ends unless it gets the lease. */
+  /** One caller's early refresh in an adopted cache. It is skipped if it gets no lease. */
   REFRESH;
 
   /** Returns whether the caller loads even while another load holds the lease. */
@@ -30,7 +30,7 @@ enum FlightMode {
 
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
   boolean affectsWaitPolicy() {
-    // Ignore refreshes, which still have a value, and private loads, which have no waiters.
+    // Ignore refreshes, whose key still has a value, and private loads, which nobody can join.
     return this != REFRESH && this != PRIVATE;
   }
 }

@@ -87,7 +87,6 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /** Tells the load limit, if there is one, that the store may be unreachable. */
   public void suspectOutage() {
     if (cache.limiter() != null) {
       cache.limiter().suspectOutage();
@@ -136,7 +135,7 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /** Starts a flight for the calls, or returns the one that their key already has. */
+  /** Returns the key's joinable flight, or starts one for the calls and returns null. */
   private @Nullable Flight<K, V> beginOrFind(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights =
@@ -157,7 +156,7 @@ public final class FlightTable<K, V> {
    * Starts a refresh, in the background or for the caller to run.
    *
    * @param early whether the entry is still fresh
-   * @return false if the key already has a flight
+   * @return false if the key already has a joinable flight
    */
   public boolean refresh(Call<K, V> call, StoredEntry entry, boolean early) {
     if (joinable.containsKey(call.storeKey)) {
@@ -176,7 +175,7 @@ public final class FlightTable<K, V> {
     return true;
   }
 
-  /** Starts an adopted value's early refresh, in a flight that other callers cannot join. */
+  /** Starts an early refresh in an adopted cache, in a flight that other callers cannot join. */
   public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
     call.startRefreshing(null);
     begin(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
@@ -185,7 +184,8 @@ public final class FlightTable<K, V> {
   /** Runs a background batch, which counts as one refresh; false if too many are queued. */
   public boolean refreshBatch(Call.Step step) {
     if (cache.limiter() != null) {
-      // Skip the queue: the batch holds a fleet-wide permit that running refreshes may need.
+      // Skip the refresh queue, where the batch could deadlock: it already holds a fleet-wide
+      // permit, which the refreshes ahead of it may be waiting for.
       return cache.engine().execute(step::run);
     }
     return refreshGate.submit(
@@ -217,7 +217,7 @@ public final class FlightTable<K, V> {
     begin(newFlight(calls.get(0).storeKey, FlightMode.PRIVATE, null), calls, null);
   }
 
-  /** Starts a flight for one caller that nobody can join. */
+  /** Starts a flight for one caller. No other caller can join it. */
   void loadAlone(Call<K, V> call, FlightMode mode) {
     begin(newFlight(call.storeKey, mode, null), List.of(call), null);
   }
@@ -352,8 +352,8 @@ public final class FlightTable<K, V> {
   }
 
   /**
-   * Returns a live view of the keys of {@link #localOnlyFlights}. Removing one stops callers
-   * joining.
+   * Returns a live view of the keys of {@link #localOnlyFlights}. Removing a key keeps new callers
+   * from joining its flight.
    */
   public Set<StoreKey> inProcessKeys() {
     return localOnlyFlights.keySet();
@@ -363,7 +363,6 @@ public final class FlightTable<K, V> {
     return joinable.get(key) == flight || localOnlyFlights.get(key) == flight;
   }
 
-  /** Calls {@link #detach(StoreKey)} for every matching key that has a flight. */
   public void detachAll(Predicate<StoreKey> test) {
     all.values().stream().map(Flight::key).filter(test).forEach(this::detach);
   }

@@ -21,6 +21,6 @@ public interface GrantObserver {
     return false;
   }
 
-  /** Called when the load has ended. The TTL is that of its value, or null. */
+  /** Called when the load has ended, with its value's TTL if there is one. */
   void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos);
 }

@@ -77,12 +77,12 @@ public final class GrantedLoad<K, V> implements Grant {
     return attempt.owner();
   }
 
-  /** Returns the lease's epoch. The load must have an {@link #owner}. */
+  /** Returns the lease's epoch, which an invalidation changes. Requires an {@link #owner}. */
   public long epoch() {
     return attempt.epoch();
   }
 
-  /** Delays storing the value until one of the loader's own writes has completed. */
+  /** Delays storing the value until the given write, which the loader made, has completed. */
   public void fillAfter(CompletableFuture<?> write) {
     ownWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
   }

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A hedged load takes over the lease, so the store lets only one waiter in the fleet start it,
  * and treats the earlier load as if its lease had expired. Either load may end first. Therefore
- * neither keeps any waiters: they move to another flight, which watches the store. They remain
- * <em>former</em> waiters, and still get a result that is not stored, as in an outage.
+ * neither keeps any waiters: they move to another flight, which watches the store. This flight
+ * remembers them as <em>former</em> waiters, so that they get its result even if that cannot be
+ * stored, as in an outage.
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */
@@ -127,8 +128,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Makes the next request take over a lease. Returns false if that has already been tried. The
-   * holder then began after this caller, so borrowing its lease is as good as taking it over.
+   * Makes the next request take over the given lease. Returns false if a takeover was already
+   * tried. In that case the current holder started after this caller, so borrowing its lease is
+   * enough.
    */
   boolean tryScheduleTakeover(AcquireReply held) {
     boolean first = leaseToTakeOver == null;
@@ -180,7 +182,6 @@ final class Hedging<K, V> {
     return holder == null ? 0 : engine.env().nanoTime() - holder.sinceNanos;
   }
 
-  /** Returns whether any caller has exceeded {@link WaitPolicy#MAX_AWAITED_LOADS}. */
   boolean hasWaitedTooOften() {
     return callers.all().stream()
         .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
@@ -220,8 +221,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Lets a caller run its own method instead of waiting for a commit, if its own transaction has
-   * deferred puts that others may wait for. Returns whether the caller has left.
+   * Lets a caller run its method instead of waiting for another transaction's commit. This applies
+   * if the caller's own puts await a commit too, because the two transactions could wait for each
+   * other. Returns whether the caller has left the flight.
    */
   private boolean trySkipCommitWait(Call<K, V> call, LoadStatus awaited) {
     boolean leaves =
@@ -320,8 +322,8 @@ final class Hedging<K, V> {
 
   private long untilOverdue(Call<K, V> waiter) {
     LoadStatus running = requireNonNull(loadStatus);
-    // With a lease, use the shortest delay of any waiter in the fleet, so that local waiters are
-    // already watching the store when another process starts a hedge.
+    // If this load owns the lease, use the shortest hedge delay that any waiter in the fleet could
+    // have. Local waiters are then already watching the store when another process starts a hedge.
     boolean early =
         ownedLease != null ? policy.expectsConnections() : waiter.claimant().holdsConnection();
     long patience =
@@ -400,7 +402,7 @@ final class Hedging<K, V> {
   /**
    * Returns the waiters that moved to another flight but can still use this load's result.
    *
-   * @param late decides for those that joined after the load began
+   * @param late tests whether a waiter that joined after the load began may use the result
    */
   List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
@@ -418,7 +420,8 @@ final class Hedging<K, V> {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
-    // Ignore the duration of a load that a second load overtook, and may have blocked.
+    // Skip the duration if a second load may have overtaken this one. The second load may have
+    // blocked it, which would make the duration too long.
     if (nestedLoads == 0 && (first || (outcome == null && !overdue))) {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),
@@ -428,13 +431,12 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Stops watching for the load to become overdue. */
   void stop() {
     cancelTimer();
     load = null;
   }
 
-  /** Adds the load to each waiter's history after its caller was interrupted or gave it up. */
+  /** Counts the load in each waiter's history when its caller is interrupted or gives up. */
   void onLeaderLeft() {
     FillLease lost = ownedLease;
     if (lost != null) {

@@ -71,11 +71,7 @@ final class HolderWatch {
     cancelTimer();
   }
 
-  /**
-   * Schedules the next poll.
-   *
-   * @param leftNanos the time left on the holder's lease
-   */
+  /** Schedules the next poll, given the time that is left on the holder's lease. */
   void waitFor(long leftNanos) {
     waiting = true;
     if (notified) {

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of one cache that are <em>in doubt</em>, because something deletes them without stopping
- * their loads. A delete during a load leaves no trace, so a key that was deleted once is assumed to
- * be deleted again. Thread-safe.
+ * The keys of one cache that are <em>in doubt</em>, because another client deletes them without
+ * revoking their loads. Paddock cannot detect such a delete during a load, so it assumes that a key
+ * that was deleted once may be deleted again. Thread-safe.
  */
 public final class KeysInDoubt {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");

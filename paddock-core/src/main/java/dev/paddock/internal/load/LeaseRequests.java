@@ -41,10 +41,10 @@ final class LeaseRequests<K, V> {
   /** The owner ID that all polls of one wait use. It is cleared by a grant or a reset. */
   @Nullable String owner;
 
-  /** The tags' versions, read just before the latest load; null if the cache uses no markers. */
+  /** The tags' versions, read just before the latest load; null if unused or the read failed. */
   volatile @Nullable MarkerSnapshot markers;
 
-  /** Whether the callers may load without waiting if the next reply finds the lease taken. */
+  /** Whether the callers may borrow the lease instead of waiting, should it be taken. */
   volatile boolean mayBorrowLease;
 
   private long sentNanos;
@@ -185,8 +185,8 @@ final class LeaseRequests<K, V> {
   }
 
   /**
-   * Returns how much the {@link UnstoredOutcome} counter has grown. Call it before {@link
-   * #recordHolder}.
+   * Returns how much the store's {@link UnstoredOutcome} counter has grown since the last reply,
+   * and remembers its new value. Call this before {@link #recordHolder}.
    */
   long takeOutcomeDelta(AcquireReply reply) {
     long before = lastSeenOutcomeCount;
@@ -222,7 +222,7 @@ final class LeaseRequests<K, V> {
     return leaseOf(reply, degraded);
   }
 
-  /** Borrows the holder's epoch and sequence number, which are all that storing a value needs. */
+  /** Copies the holder's lease, so that this load can store its value without owning one. */
   FillLease borrow(AcquireReply held) {
     return leaseOf(held, true);
   }
@@ -276,7 +276,6 @@ final class LeaseRequests<K, V> {
     return holderUntilNanos - engine.env().nanoTime();
   }
 
-  /** Forgets the owner ID and the releases seen, so that the next request starts a new wait. */
   void reset() {
     owner = null;
     releasesSeen = 0;

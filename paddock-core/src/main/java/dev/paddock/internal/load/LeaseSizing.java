@@ -92,7 +92,7 @@ final class LeaseSizing {
     }
   }
 
-  /** Records whether a completed load's lease was renewed or expired, and reports if many were. */
+  /** Records whether a lease was renewed or expired. Reports leases as too short if many were. */
   void recordLeaseEnd(StoreKey key, long lengthMillis, int renewals, boolean ranOut) {
     double fraction;
     lock.lock();

@@ -49,10 +49,9 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * The results of the lease request that a load needs.
-   *
+   * The information from the lease request that a load starts with.
    * @param replaced the old value that came with the grant, if any
-   * @param markers the tag markers as of the grant; null if the cache uses none
+   * @param markers the tags' versions when the lease was granted; null if the cache uses none
    */
   record StartState(
       StoreCondition store, @Nullable StoredEntry replaced, @Nullable MarkerSnapshot markers) {}
@@ -70,7 +69,7 @@ final class LoadAttempt<K, V> {
   final StoreCondition storeCondition;
   final @Nullable MarkerSnapshot markers;
 
-  /** Whether the result may be offered to the store. */
+  /** Whether the load has a lease, owned or borrowed, and may therefore store its result. */
   final boolean storable;
 
   /** Why the key needs a load, as far as the store has said. */
@@ -96,7 +95,7 @@ final class LoadAttempt<K, V> {
 
   @Nullable LoadPermits<K, V> permits;
 
-  /** Whether the caller has found a value instead of running its method. */
+  /** Whether the caller found a value after all, and did not run its method. */
   volatile boolean loadAvoided;
 
   private boolean inBackground;
@@ -242,7 +241,7 @@ final class LoadAttempt<K, V> {
     return call == leader && call.blocks() && !run().isNonBlocking();
   }
 
-  /** Returns whether a cache uses this load's engine, and may therefore share its keys. */
+  /** Returns whether a cache uses this load's engine, so that it may have the same keys. */
   @SuppressWarnings("ReferenceEquality") // EngineContexts are compared by identity.
   boolean belongsTo(CacheParts<?, ?> other) {
     return cache.engine() == other.engine();
@@ -265,7 +264,6 @@ final class LoadAttempt<K, V> {
     return cache.engine().env().nanoTime() - startNanos;
   }
 
-  /** Reports the end of the load, once. */
   void reportEnd(LoadEnd end) {
     if (!endReported) {
       endReported = true;
@@ -308,7 +306,7 @@ final class LoadAttempt<K, V> {
             && isCurrent());
   }
 
-  /** Returns whether callers that joined mid-load may use it; see {@code EntryPolicy.mayShare}. */
+  /** Returns false if the value's tags or cache may have been invalidated during the load. */
   boolean mayShare(@Nullable FillRequest fill) {
     return fill == null
         ? cache.policy().mayShare(markers, tags(), startMillis)

@@ -112,8 +112,8 @@ final class LoadCompletion<K, V> {
       load.keepForOutage();
     }
     parts.hedging().onLoaded(load, outcome);
-    // For an adopted key, accept REFUSED (out of memory) as proof that it was not invalidated,
-    // because the store checks the lease first.
+    // In an adopted cache, REFUSED (out of memory) also proves that the key was not invalidated,
+    // because the store checks the lease before it tries to write.
     boolean proven =
         FillWriter.provesNotInvalidated(outcome)
             || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
@@ -151,7 +151,7 @@ final class LoadCompletion<K, V> {
     }
   }
 
-  /** Ends the flight and answers its callers. Those for whom the value may be too old retry. */
+  /** Ends the flight and answers its callers. A caller retries if the value may be too old. */
   private void answerCallers(boolean proven) {
     if (flight.state() == FlightState.DONE) {
       return;
@@ -189,8 +189,9 @@ final class LoadCompletion<K, V> {
   void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
-    // Skip the failure backoff for an early refresh, where it could outlast the value and fail
-    // later misses (RefreshSchedule backs off instead), and for one caller's denied access.
+    // Start no failure backoff if only this caller was denied access. Also start none after an
+    // adopted cache's early refresh: the backoff could outlast the cached value and make later
+    // misses fail, so RefreshSchedule delays the next refresh instead.
     Duration coolDown =
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
             ? Duration.ZERO
