@@ -99,7 +99,8 @@ public record AcquireReply(
      */
     MINE,
     /**
-     * Another owner holds the lease, and the requester may run the one extra load that it allows.
+     * Another owner holds the lease, but the requester may load too. Each lease allows one such
+     * extra load.
      */
     DEGRADED,
     /** Another owner is refreshing the value, which is still fresh and is included. */
@@ -135,8 +136,8 @@ public record AcquireReply(
     /** Like {@link #UNSEEN_DELETE}, but after too many confirming loads in a row. */
     REPEATED_DELETES,
     /**
-     * The stored value may predate another client's delete. The load replaces it, unless it is
-     * deleted meanwhile.
+     * The stored value may predate another client's delete, so a confirming load replaces it. The
+     * load stores nothing if the value is deleted in the meantime.
      */
     CONFIRMATION
   }

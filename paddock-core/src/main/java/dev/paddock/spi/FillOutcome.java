@@ -9,8 +9,8 @@ public enum FillOutcome {
   /** The value was stored, and the lease was released. */
   STORED,
   /**
-   * The value was stored by a former holder or a degraded load, because nothing newer had been
-   * written. The current holder keeps its lease.
+   * The value was stored, because nothing newer had been written. It came from a former holder or a
+   * {@link AcquireReply.Status#DEGRADED DEGRADED} load, so the current holder keeps its lease.
    */
   STORED_LATE,
   /**

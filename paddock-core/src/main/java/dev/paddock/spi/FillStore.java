@@ -268,7 +268,7 @@ public interface FillStore {
    * as one atomic step. If the log has lost or dropped entries, it must treat them as changes to
    * every subject.
    *
-   * <p>The reply starts with the server's current time. One more time follows for each request: no
+   * <p>The reply starts with the server's current time. It then has one timestamp per request. No
    * other writer has recorded a change to the request's subject after that time.
    *
    * @param key the full key of the log

@@ -9,7 +9,7 @@ package dev.paddock.spi;
  * a new generation.
  *
  * @param id equal in all processes for the same generation; 0 if the store cannot tell
- * @param coversShard whether it holds for all keys with the same {@link FillStore#shardOf}
+ * @param coversShard whether all keys of the {@linkplain FillStore#shardOf shard} have this ID
  */
 public record Generation(long id, boolean coversShard) {
   /** The reply of a store that cannot detect lost writes. */

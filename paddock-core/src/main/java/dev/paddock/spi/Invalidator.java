@@ -46,8 +46,8 @@ public interface Invalidator {
 
   /**
    * Reads the generation of the server that an invalidation would go to. Use it to find out whether
-   * a restart or failover may have lost the invalidation. If you read the generation before you
-   * send the invalidation, it stays in effect for as long as the generation is unchanged.
+   * a restart or failover may have lost the invalidation. Read the generation before sending. The
+   * invalidation has not been lost as long as later reads return the same generation.
    *
    * @param allShards whether to combine the generations of all shards instead
    */

@@ -7,9 +7,9 @@ package dev.paddock.spi;
 import java.util.concurrent.CompletionStage;
 
 /**
- * An optional ability of a {@link LeaseStore}: ending a lease at a given time, so that a minimum
- * hold outlives its holder's process. On other stores, Paddock renews the lease until the hold is
- * over. In both cases it releases the lease at the end of the hold if the process is still running.
+ * An optional ability of a {@link LeaseStore}: ending a lease at a given time, so that {@code
+ * holdAtLeast} applies even if the holder's process exits. On other stores, Paddock renews the
+ * lease until that time. In both cases it then releases the lease if the process is still running.
  */
 public interface LeaseExpiry {
   /**

@@ -88,6 +88,6 @@ public interface MarkerStore {
    */
   CompletionStage<Marker> append(BarrierRequest request);
 
-  /** Reads the log of the cache with this {@link StoreKey#space()}, from the given index on. */
+  /** Reads a cache's log of tag invalidations, starting at index {@code from}. */
   CompletionStage<TagLog> readLog(byte[] space, long from);
 }

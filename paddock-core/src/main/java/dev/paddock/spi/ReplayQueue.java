@@ -241,7 +241,7 @@ public final class ReplayQueue<T> {
   public CompletableFuture<Void> flush() {
     lock.lock();
     try {
-      // Resend attempts in progress, which may have been lost before the store recovered.
+      // Resend the commands that still await a reply, because an outage may have lost them.
       entries.replaceAll(
           (target, old) -> old.attempt == null ? old : new Entry(target, old.rank, old.send));
     } finally {

@@ -116,11 +116,11 @@ public final class StoredEntry {
   }
 
   /**
-   * Returns a copy that is valid only while its markers have these versions.
-   *
+   * Returns a copy that is valid only while its {@linkplain MarkerStore markers} have these
+   * versions.
    * @param versions see {@link #markerVersions()}
    * @return the copy, which shares the payload
-   * @throws IllegalArgumentException unless there is one for the cache and one for each tag
+   * @throws IllegalArgumentException unless there is one version for the cache and one for each tag
    */
   public StoredEntry withMarkerVersions(List<Long> versions) {
     if (versions.size() != tags.size() + 1) {

@@ -43,7 +43,6 @@ final class Acquisition {
     return holder;
   }
 
-  /** Replaces the timer that drops this acquisition from memory. */
   void setExpiryTimer(Environment.Timer timer) {
     expiryTimer.getAndSet(timer).cancel();
   }
@@ -64,7 +63,6 @@ final class Acquisition {
     }
   }
 
-  /** Records that the key exists, and returns the reply for the caller. */
   LeaseReply markHeld(long createRevision, long validMillis) {
     lock.lock();
     try {

@@ -98,7 +98,6 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         .send("OPEN", "store", client -> client.getKVClient().get(LeaseRecord.key("")));
   }
 
-  /** Warns about unsafe server versions; never completes exceptionally. */
   CompletableFuture<Boolean> checkVersions(Duration timeout) {
     return new ServerVersions(members, address, timeout).check();
   }
@@ -212,7 +211,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     own.markHeld(found.getCreateRevision(), validMillis));
               }
               if (found != null && owns(request.owner(), found)) {
-                // This owner already holds the lock, so extend its existing etcd lease.
+                // This owner already holds the lock, so extend that lease and revoke the new one.
                 revokeInBackground(lease.id());
                 long token = found.getCreateRevision();
                 return extend(request.name(), request.owner(), token, request.leaseMillis())
@@ -424,7 +423,6 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  /** Releases a lock that has no {@link Acquisition} in memory, by reading its key first. */
   private CompletionStage<Boolean> releaseUntracked(String name, String owner) {
     return read("RELEASE", name)
         .thenCompose(
@@ -442,7 +440,6 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  /** Deletes the key if it still has the given value, which includes the owner. */
   private CompletableFuture<Boolean> deleteIfValueMatches(String name, ByteSequence value) {
     ByteSequence key = LeaseRecord.key(name);
     AtomicInteger copies = new AtomicInteger();

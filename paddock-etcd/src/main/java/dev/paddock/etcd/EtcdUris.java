@@ -26,13 +26,11 @@ final class EtcdUris {
           + " special characters of user and password";
   private static final int DEFAULT_PORT = 2379;
 
-  /** Matches a host name, IPv4 address or bracketed IPv6 address, with an optional port. */
   private static final Pattern ENDPOINT =
       Pattern.compile("([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}))?");
 
   private EtcdUris() {}
 
-  /** A parsed URI, with at least one endpoint. Without credentials, user and password are null. */
   record Parsed(
       boolean tls, List<URI> endpoints, @Nullable String user, @Nullable String password) {
 

@@ -36,7 +36,6 @@ final class Failures {
         : Status.fromThrowable(error).getCode().name();
   }
 
-  /** Returns whether the server replied that the etcd lease does not exist. */
   static boolean isNotFound(Throwable error) {
     return statusCodeName(Completions.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
   }

@@ -18,9 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a key for deletion. A broken watch is recreated, on the member that the store prefers by
- * then.
- *
+ * Watches a key for deletion. A broken watch is recreated on the currently preferred etcd member.
  * <p>jetcd calls listeners under its own lock, so events are handled on the executor.
  */
 final class KeyWatch {
@@ -154,7 +152,6 @@ final class KeyWatch {
     }
   }
 
-  /** Listens to one jetcd watch, and starts a replacement when that watch ends. */
   private final class StreamListener implements Watch.Listener {
     private final AtomicBoolean ended = new AtomicBoolean();
 

@@ -22,7 +22,6 @@ record LeaseRecord(String owner, long ttlSeconds, String holder) {
         owner + " " + ttlSeconds + (holder.isEmpty() ? "" : " " + holder), UTF_8);
   }
 
-  /** Returns the owner, which is the text before the first space, or else the whole value. */
   static String parseOwner(ByteSequence value) {
     String text = value.toString(UTF_8);
     int end = text.indexOf(' ');

@@ -48,7 +48,7 @@ final class Members {
     return clients.get(index % size());
   }
 
-  /** Switches to member {@code to} if it answered in place of the preferred {@code from}. */
+  /** Makes member {@code to} the preferred one if it answered instead of member {@code from}. */
   void recordFailover(int from, int to) {
     if (from != to % size() && preferredIndex.compareAndSet(from, to % size())) {
       LOGGER.log(

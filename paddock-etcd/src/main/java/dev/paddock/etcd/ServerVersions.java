@@ -46,7 +46,7 @@ final class ServerVersions {
   }
 
   /**
-   * Checks the version behind each client. The future never fails, and waits only for the preferred
+   * Checks each member's etcd version. The future never fails, and waits only for the preferred
    * member, so that an unreachable member does not delay connecting.
    */
   CompletableFuture<Boolean> check() {

@@ -61,7 +61,6 @@ final class Watches {
     return new ReleaseSubscription(ready, end);
   }
 
-  /** A waiter's subscription, which is ready once etcd has confirmed the watch. */
   private record ReleaseSubscription(CompletableFuture<Boolean> confirmed, Runnable end)
       implements HintSubscription {
     @Override

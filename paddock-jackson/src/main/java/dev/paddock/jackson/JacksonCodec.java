@@ -302,7 +302,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     return new CodecException(message.toString(), Redacted.of(e, MAX_CAUSES));
   }
 
-  /** Appends the failed property's path. Shows only field names, as others may be user data. */
+  /** Appends the failed property's path, hiding names that may be user data, such as map keys. */
   private static void appendPath(StringBuilder message, JacksonException e) {
     int shown = 0;
     for (JacksonException.Reference step : e.getPath()) {

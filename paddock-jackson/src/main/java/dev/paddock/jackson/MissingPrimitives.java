@@ -13,8 +13,8 @@ import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
 
 /**
- * Reads a primitive that is allowed to be missing as 0 or false. Jackson treats it as an explicit
- * null, which the strict mapper rejects.
+ * Reads an optional primitive as 0 or false if it is missing. By default, Jackson treats a missing
+ * primitive as an explicit null, which the strict mapper rejects.
  */
 final class MissingPrimitives extends ValueDeserializerModifier {
   private static final long serialVersionUID = 1;

@@ -52,12 +52,12 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** The encoded value, which {@link LoadAttempt} sets after the loader has returned. */
   EntryCoder.@Nullable Payload payload;
 
-  /** The load's permits; null if it bypasses the cache and uses {@link #callerPermits}. */
+  /** The load's permits; null if the load skips the cache and uses {@link #callerPermits}. */
   @Nullable LoadPermits<K, V> permits;
 
   List<Permit> callerPermits = List.of();
 
-  /** The attempt that started this run; null if the load bypasses the cache. */
+  /** The attempt that started this run; null if the load skips the cache. */
   @Nullable LoadAttempt<K, V> attempt;
 
   LoadRun(
@@ -210,7 +210,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return requireNonNull(tags.get());
   }
 
-  /** Returns whether the value is the stale one, because the source has not changed. */
+  /** Returns whether the loader has called {@link #notModified} to keep the stale value. */
   boolean isUnchanged() {
     return unchangedValue != null;
   }

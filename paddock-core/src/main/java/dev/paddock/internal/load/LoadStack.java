@@ -28,7 +28,10 @@ public final class LoadStack {
 
   private LoadStack() {}
 
-  /** Runs a loader. Only a cache's own bulk loader is reentrant: it may read its batch's keys. */
+  /**
+   * Runs a loader. {@code reentrant} is true only for the cache's own bulk loader, which may ask
+   * the cache for keys of the batch that it is loading.
+   */
   static void run(
       @Nullable KeySpace space,
       Collection<StoreKey> keys,
@@ -78,7 +81,7 @@ public final class LoadStack {
         .anyMatch(permit -> permit.limiter == limiter);
   }
 
-  /** Returns whether waiting for a key would mean waiting for this thread. */
+  /** Returns whether this thread is running the key's loader, and so must not wait for the key. */
   public static boolean isLoading(KeySpace space, StoreKey key) {
     for (Frame frame = TOP.get(); frame != null; frame = frame.outer) {
       if (frame.space == space && frame.keys.contains(key)) {
@@ -88,7 +91,7 @@ public final class LoadStack {
     return false;
   }
 
-  /** Throws if a loader asks for its own key. A reentrant one may ask for part of its batch. */
+  /** Throws if a loader asks for its own key, or a reentrant bulk loader for its whole batch. */
   public static void checkRecursion(KeySpace space, List<StoreKey> keys) {
     for (Frame frame = TOP.get(); frame != null; frame = frame.outer) {
       if (frame.space == space

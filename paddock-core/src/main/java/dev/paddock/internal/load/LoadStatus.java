@@ -19,7 +19,7 @@ record LoadStatus(long usualMillis, int hedges, Phase phase) {
     QUEUED,
     WITHOUT_CONNECTION,
     WITH_CONNECTION,
-    /** The value is loaded, and its put waits for a commit. */
+    /** The value is loaded, and is not stored until the caller's transaction commits. */
     COMMITTING
   }
 

@@ -28,7 +28,6 @@ final class LoadTimeouts<K, V> {
     this.retryAfter = retryAfter;
   }
 
-  /** Starts the timeout of the caller whose loader runs. */
   void loadStarted(LoadAttempt<K, V> load, Call<K, V> loadingCall) {
     attempt = load;
     if (!startSoft(loadingCall)) {

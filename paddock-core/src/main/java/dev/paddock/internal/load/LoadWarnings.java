@@ -38,7 +38,7 @@ public final class LoadWarnings {
   private final Wording wording;
   private final RecentUnstoredLoads recentUnstored;
 
-  // Needs no eviction, because an application has a fixed number of methods.
+  // This map needs no size limit, because an application has a fixed number of methods.
   private final Map<List<Object>, Long> lastLoggedNanos = new ConcurrentHashMap<>();
 
   private volatile Supplier<String> limitSetting =
@@ -54,7 +54,7 @@ public final class LoadWarnings {
     limitSetting = setting;
   }
 
-  /** Reports an extra load without a warning, because it is normal for a transaction. */
+  /** Emits an event but no warning for a normal extra load (a transaction or a key in doubt). */
   void reportExpectedLoad(Call<?, ?> call) {
     emitExtraLoad(call, Cause.BYPASSED);
   }
@@ -110,7 +110,8 @@ public final class LoadWarnings {
 
   void warnMaxWaitExceeded(Call<?, ?> call) {
     Duration maxWait = call.options.maxWait();
-    // Do not warn if maxWait is 0 (fail fast), or reaches maxLoadTime, which has its own warning.
+    // Do not warn if maxWait is 0, which asks to fail fast. If maxWait is at least maxLoadTime, the
+    // warning about maxLoadTime already covers the slow load.
     if (!maxWait.isZero() && maxWait.compareTo(cache.config().maxLoadTime()) < 0) {
       warn(
           call,

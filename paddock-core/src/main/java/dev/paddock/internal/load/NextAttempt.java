@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a {@link Call}'s next attempt reads first, skips the store, or replaces the
- * stored value. The read path and the flights pass a call to each other, so one thread uses it at a
- * time.
+ * stored value. The read path and the flights pass a call to each other, so only one thread at a
+ * time uses this object.
  */
 public final class NextAttempt {
   private final boolean refresh;
@@ -27,12 +27,12 @@ public final class NextAttempt {
     this.forced = refresh;
   }
 
-  /** Returns whether the next attempt skips the GET, because it could not answer the call. */
+  /** Returns whether the next attempt skips the GET, because no usable value is expected. */
   public boolean skipsRead() {
     return forced || storeFailed || unusableEntry != null || missExpected;
   }
 
-  /** Returns whether the call asks for the lease however fresh the value is. */
+  /** Returns whether the call requests the lease even if the stored value is fresh. */
   public boolean isForced() {
     return forced;
   }
@@ -41,12 +41,11 @@ public final class NextAttempt {
     forced = true;
   }
 
-  /** Accepts a fresh value again, once the store has answered the forced request. */
   void stopForcing() {
     forced = false;
   }
 
-  /** Forces the next request if the call is an explicit refresh that still needs its load. */
+  /** Makes an explicit refresh request the lease again, even if the stored value is fresh. */
   void forceIfRefresh() {
     forced = refresh;
   }
@@ -60,7 +59,7 @@ public final class NextAttempt {
     unusableEntry = entry;
   }
 
-  /** Sets whether the next attempt skips the GET, because the awaited load stored nothing. */
+  /** Sets whether the next attempt skips the GET, as it does after waiting for a vetoed result. */
   void expectMiss(boolean expected) {
     missExpected = expected;
   }
@@ -74,7 +73,7 @@ public final class NextAttempt {
     storeFailed = true;
   }
 
-  /** Returns whether the call avoids the store, and shares loads only with other such calls. */
+  /** Returns whether the call shares loads only with local calls that also skip the store. */
   boolean isInProcess() {
     return inProcess;
   }

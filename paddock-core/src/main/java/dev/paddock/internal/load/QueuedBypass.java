@@ -25,15 +25,15 @@ final class QueuedBypass<K, V> {
 
   /** Ends the flight and returns true if its caller no longer needs a load of its own. */
   boolean tryLeave() {
-    // Stay queued if this load owns the lease, since others wait for it, or if it has joined a
-    // batch.
+    // Stay queued if this load has joined a batch. Also stay if it holds the lease, because other
+    // callers then wait for its result.
     if (parts.lease().owned() != null
         || flight.state() != FlightState.QUEUED
         || parts.callers().isEmpty()) {
       return false;
     }
     Call<K, V> call = parts.callers().all().get(0);
-    // Let a caller that holds a lock run its own load, because it may have changed the row.
+    // A caller that holds a lock may have changed the source's data, so it keeps its own load.
     if (!hasValue.getAsBoolean() || call.refresh || call.claimant().holdsLock().getAsBoolean()) {
       return false;
     }

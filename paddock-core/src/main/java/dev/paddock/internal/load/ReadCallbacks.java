@@ -16,6 +16,6 @@ public interface ReadCallbacks<K, V> {
   /** Serves a stale entry that the caller accepts. Runs as a {@link Call.Step}. */
   void useStale(Call<K, V> call, StoredEntry entry);
 
-  /** Repeats calls for one key that could not use the result they waited for. */
+  /** Restarts calls that could not use the result they waited for. All have the same key. */
   void startOver(List<Call<K, V>> calls);
 }

@@ -18,16 +18,15 @@ import java.util.concurrent.atomic.AtomicLongArray;
 /**
  * Applies {@link ConfirmLoads} to one cache's fills. A <em>receipt</em> is a small key that expires
  * just before its value, so a receipt without a value reveals a delete. Thread-safe.
- *
- * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch it, so
- * it can be lost to Redis's eviction policy, or expire before a value with a time to idle.
- *
+ * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch the
+ * receipt, so Redis may evict it, and it may expire while hits keep its value alive (time to idle).
  * <p>A value with a TTL of 100 ms or less gets no receipt. A receipt is also gone a minute after a
- * load that stored nothing. A transaction's commit removes the receipt of a value that was loaded
- * since its eviction, and callers that were about to confirm that value then accept it unconfirmed.
+ * load that stored nothing. If a transaction evicts a key and the key is reloaded before the
+ * commit, the commit removes the new receipt. Callers then accept that value without a confirming
+ * load.
  */
 final class Receipts {
-  /** How many receipts of loads without waiters may exist at a time. */
+  /** Limits the unexpired receipts that this process requests for loads without waiters. */
   private static final int MAX_UNCONTENDED_RECEIPTS = 1_000;
 
   /** A receipt expires this long before its value, so an expiry never looks like a delete. */
@@ -40,7 +39,7 @@ final class Receipts {
   private final KeysInDoubt keysInDoubt;
   private final long startNanos;
 
-  /** The expiry of each receipt that counts towards the cap, relative to {@link #startNanos}. */
+  /** When each slot of {@link #tryTakeSlot} becomes free, relative to {@link #startNanos}. */
   private final AtomicLongArray expiries;
 
   private final AtomicInteger nextSlot = new AtomicInteger();
@@ -99,7 +98,7 @@ final class Receipts {
     return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - EXPIRY_MARGIN_MILLIS);
   }
 
-  /** Reserves room for the receipt of a load without waiters; false if the next slot is in use. */
+  /** Counts a receipt towards {@link #MAX_UNCONTENDED_RECEIPTS}, if the next slot is free. */
   private boolean tryTakeSlot(long millis) {
     int slot = nextSlot.getAndUpdate(last -> (last + 1) % MAX_UNCONTENDED_RECEIPTS);
     long now = engine.env().nanoTime() - startNanos;

@@ -29,7 +29,7 @@ public final class RecentUnstoredLoads {
   private static final long OVERLOAD_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final int IDLE_EXPIRY_FACTOR = 10;
 
-  /** Whether a key's callers wait as usual, load for themselves, or share a load's timeout. */
+  /** Whether a key's callers wait as usual, load for themselves, or fail when a load times out. */
   enum State {
     NORMAL,
     BYPASSED,
@@ -46,8 +46,8 @@ public final class RecentUnstoredLoads {
 
   private static final class KeyHistory {
     /**
-     * When callers stop loading for themselves. The failure of a load that started before then
-     * counts as a repeated failure.
+     * When the key's bypass ends and its callers wait for each other again. If a load starts before
+     * this time and fails, that counts as a repeated failure.
      */
     long bypassUntilNanos;
 
@@ -58,7 +58,7 @@ public final class RecentUnstoredLoads {
 
     volatile @Nullable FailureTypes failureTypes;
 
-    // This process's consecutive timeouts or connection failures, and details of the latest.
+    // These fields track the key's consecutive timeouts or connection failures in this process.
     int timeouts;
     long firstTimeoutNanos;
     long loadNanos;
@@ -79,7 +79,6 @@ public final class RecentUnstoredLoads {
   private final ShortLock lock = new ShortLock();
   private final LruMap<StoreKey, KeyHistory> keys = new LruMap<>(MAX_KEYS);
 
-  /** The time after which all entries have expired. */
   private volatile long allExpiredNanos;
 
   RecentUnstoredLoads(Environment env) {
@@ -104,13 +103,13 @@ public final class RecentUnstoredLoads {
     }
   }
 
-  /** Returns a supplier that becomes true once {@link #forget} removes the key's current entry. */
+  /** Returns a supplier that becomes true once {@link #forget} reports that the key has a value. */
   BooleanSupplier watch(StoreKey key) {
     KeyHistory known = keys.get(key);
     return () -> known != null && known.hasValue;
   }
 
-  /** Returns a key's state for a new call, and postpones the expiry of its overloaded state. */
+  /** Returns the key's state. Each call also keeps an overloaded key in that state for longer. */
   State onCall(StoreKey key) {
     return keys.get(key) == null ? State.NORMAL : update(key, this::onCall);
   }
@@ -125,11 +124,10 @@ public final class RecentUnstoredLoads {
   }
 
   /**
-   * Records a load that has stored nothing, in any process.
-   *
-   * @param again whether one of its waiters has waited for another failed load before
-   * @param fromStore whether the store has reported it, perhaps after this process has recorded it
-   *     itself
+   * Records that a load in this or another process has stored nothing.
+   * @param again whether an earlier load of the key is known to have stored nothing too
+   * @param fromStore whether the store reported the load, in which case this process may already
+   *     have recorded it
    */
   void onEnded(
       StoreKey storeKey, UnstoredOutcome ending, long loadNanos, boolean again, boolean fromStore) {
@@ -142,7 +140,7 @@ public final class RecentUnstoredLoads {
           key.bypassed = ending == UnstoredOutcome.UNSTORED || again || follows;
           key.bypassUntilNanos =
               now + Math.max(key.bypassUntilNanos - now, BYPASS_DURATION_FACTOR * loadNanos);
-          // Keep the entry beyond the bypass, because a load that is still running may extend it.
+          // Remember the key after its bypass ends, because a running load may renew the bypass.
           keepUntil(now + IDLE_EXPIRY_FACTOR * loadNanos);
           if (ending == UnstoredOutcome.UNSTORED) {
             key.failureTypes = null;
@@ -178,8 +176,8 @@ public final class RecentUnstoredLoads {
   }
 
   /**
-   * Returns the latest timeout or connection failure of a call's key, or null if it may not apply
-   * to this call. The caller still has to compare the arguments.
+   * Returns the key's latest timeout or connection failure, or null if this call cannot share it.
+   * Before sharing it, check that the failed call had the same arguments.
    */
   Claim.@Nullable Failure failureFor(Call<?, ?> call) {
     Claimant caller = call.claimant();
@@ -189,7 +187,8 @@ public final class RecentUnstoredLoads {
     return update(
             call.storeKey,
             key ->
-                // Do not pass a possible pool timeout to a caller that already has a connection.
+                // A caller without a database connection may have timed out waiting for the pool.
+                // Do not share its failure with a caller that already has a connection.
                 Optional.ofNullable(key.failure)
                     .filter(any -> key.failedCaller.holdsConnection() || !caller.holdsConnection())
                     .filter(any -> Objects.equals(key.failedCaller.method(), caller.method()))
@@ -202,7 +201,6 @@ public final class RecentUnstoredLoads {
     return keys.get(storeKey) != null && update(storeKey, key -> key.timeouts > 0);
   }
 
-  /** Records the exception types of a key's latest local failure, for {@link LoadWarnings}. */
   void onFailure(StoreKey storeKey, FailureTypes types) {
     update(storeKey, key -> key.failureTypes = types);
   }

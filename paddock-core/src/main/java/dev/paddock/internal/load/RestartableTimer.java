@@ -17,7 +17,6 @@ final class RestartableTimer {
     this.engine = engine;
   }
 
-  /** Schedules a task in place of the previous one. */
   void start(long nanos, Runnable task) {
     cancel();
     timer = engine.schedule(task, nanos);

@@ -7,9 +7,9 @@ package dev.paddock.internal.load;
 /** The store's health, as one {@link Flight} has observed it. */
 enum StoreCondition {
   HEALTHY,
-  /** The store is out of memory. The next attempt tries it again. */
+  /** The store is out of memory. The flight's next attempt still uses the store. */
   FULL,
-  /** A command has failed or the callers avoid the store, so the flight loads without it. */
+  /** The flight loads without the store, because a command failed or its callers skip the store. */
   FAILED;
 
   /** Returns whether the store is unusable, so that results and failures are kept locally. */

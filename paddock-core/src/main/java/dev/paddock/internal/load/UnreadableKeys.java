@@ -10,11 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets callers load without waiting if a key's values repeatedly fail to deserialize.
- *
- * <p>Callers share the first load that replaces such a value, which may just predate a deployment.
- * If the key is still unreadable soon afterwards, waiting is useless, so they run their own
- * methods. These keys need their own {@link RecentUnstoredLoads}, because a hit or a fill must not
- * end this bypass. Thread-safe.
+ * <p>An unreadable value may just predate a deployment, so callers share the first load that
+ * replaces it. If the key is still unreadable soon afterwards, waiting is useless, so each caller
+ * runs its own method. These keys need their own {@link RecentUnstoredLoads}, because a hit or a
+ * fill must not end this bypass. Thread-safe.
  */
 public final class UnreadableKeys {
   private final RecentUnstoredLoads replaced;
@@ -25,7 +24,6 @@ public final class UnreadableKeys {
     this.adaptiveWaiting = cache.config().adaptiveWaiting();
   }
 
-  /** Returns whether a caller that could not read this key should load without waiting. */
   public boolean isBypassed(StoreKey key) {
     return adaptiveWaiting && replaced.onCall(key) == RecentUnstoredLoads.State.BYPASSED;
   }
@@ -48,7 +46,8 @@ public final class UnreadableKeys {
 
       @Override
       public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
-        // Count a load that skipped waiting even if unstored, as most overlapping loads are.
+        // Bypassing loads overlap, so most of their results are not stored. Count them anyway, to
+        // keep the key bypassed.
         if (stored || (bypassed && loaded)) {
           onReplaced(key, loadNanos);
         }

@@ -107,7 +107,7 @@ final class WaitExceptions {
     };
   }
 
-  /** Formats a key for a message. An adopted key is shown without the engine's internal prefix. */
+  /** Formats a key for a message, omitting Paddock's internal prefix in an adopted cache. */
   private String displayName(StoreKey key) {
     byte[] bytes = key.bytes();
     String own =
@@ -131,7 +131,6 @@ final class WaitExceptions {
         + (limit == null ? "" : wording.reword(" under loadLimit ") + limit.name());
   }
 
-  /** Returns advice on allowing more loads, naming only the limits that are set. */
   private String limitAdvice(boolean queueFull) {
     Wording process = cache.engine().wording();
     Set<String> limits = new LinkedHashSet<>();

@@ -22,7 +22,7 @@ final class WaitHistory {
     return loads;
   }
 
-  /** Counts a holder's load once. A hedged load counts as part of the one that it hedges. */
+  /** Counts a lease holder's load, unless it is already counted or is a hedge of a counted load. */
   void addLoad(long epoch, long seq, boolean hedge) {
     if (epoch != lastEpoch || (seq != lastSeq && !hedge)) {
       loads++;
@@ -36,7 +36,7 @@ final class WaitHistory {
     loads++;
   }
 
-  /** Returns the number of overdue loads that had no lease. The store counts those with a lease. */
+  /** Returns how often loads without a lease were hedged. A lease's count is kept in the store. */
   int hedgesWithoutLease() {
     return hedgesWithoutLease;
   }

@@ -27,10 +27,10 @@
  *       same for single reads within a time window.
  * </ul>
  *
- * <p>Refreshes and asynchronous loads queue for a thread before they request a lease. Queueing with
- * a lease would renew thousands of them, and keep idle processes from loading those keys. Blocking
- * and nested calls skip the queue, because a pool deadlocks when every worker waits for a queued
- * nested load.
+ * <p>Refreshes and asynchronous loads queue for a thread before they request a lease. If they
+ * queued with their leases, this process would have to renew thousands, and idle processes could
+ * not load those keys. Blocking and nested calls skip the queue, because a pool deadlocks when
+ * every worker waits for a queued nested load.
  *
  * <p>A batch never waits for another holder. Acquiring its keys in sorted order would mean waiting
  * while holding leases, and acquiring all or none would starve large batches.

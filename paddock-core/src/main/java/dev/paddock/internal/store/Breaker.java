@@ -35,14 +35,14 @@ final class Breaker {
   static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * Limits the probes through the application's client, because each takes a thread and perhaps a
-   * pooled connection.
+   * Limits the open circuits of the application's client. Each runs a probe, which takes a thread
+   * and perhaps a pooled connection.
    */
   private static final int MAX_OPEN_CLIENT_SHARDS = 32;
 
   private static final long CLIENT_PROBE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Identifies a shard's circuit for the application's client, as opposed to Paddock's. */
+  /** Identifies the circuit for reads that the application's own Redis client sends to a shard. */
   record ClientShard(int number) {}
 
   private final Environment env;
@@ -62,7 +62,6 @@ final class Breaker {
     this.deadlines = deadlines;
   }
 
-  /** The circuit of a shard that has timed out since its last reply. */
   private static final class Shard {
     final AtomicInteger consecutiveTimeouts = new AtomicInteger();
     final AtomicReference<State> state = new AtomicReference<>(State.FAILING);
@@ -79,8 +78,8 @@ final class Breaker {
   }
 
   /**
-   * The state of a shard's circuit. {@code REMOVED} keeps a circuit that has left the map from
-   * opening, because nothing would close it.
+   * The state of a shard's circuit. A circuit becomes {@code REMOVED} when it leaves {@link
+   * #failingShards}. It must not open after that, because no reply could find it to close it.
    */
   private enum State {
     FAILING,
@@ -100,7 +99,6 @@ final class Breaker {
     return (int) failingShards.values().stream().filter(Shard::isOpen).count();
   }
 
-  /** Records a reply, which closes the circuit of the key's shard. */
   void recordReply(String cache, StoreKey key) {
     if (!failingShards.isEmpty()) {
       close(store.shardOf(key), cache, key);
@@ -114,7 +112,6 @@ final class Breaker {
     }
   }
 
-  /** Records a timeout, and opens the circuit if there have been too many in a row. */
   void recordTimeout(String cache, StoreKey key) {
     Object id = store.shardOf(key);
     Shard shard = failingShards.computeIfAbsent(id, unknown -> new Shard());
@@ -145,7 +142,6 @@ final class Breaker {
     return shard != null && shard.cachesThatIgnoreErrors.contains(cache);
   }
 
-  /** Records that a read through the application's client has timed out. */
   void recordClientTimeout(
       ClientShard id,
       String cache,
@@ -165,8 +161,8 @@ final class Breaker {
 
   /**
    * Probes a shard through the application's client. Only one probe runs at a time, since more
-   * could saturate a slow connection. The next follows promptly, so one is nearly always waiting
-   * when the store comes back.
+   * could saturate a slow connection. A failed probe is repeated almost immediately, so that a
+   * probe is nearly always in progress when the store recovers.
    */
   private void probeClient(
       BooleanSupplier needed, Supplier<CompletableFuture<Boolean>> probe, Runnable close) {
@@ -222,8 +218,8 @@ final class Breaker {
                 // Accept a late reply too, because it shows that the shard is responding again.
                 boolean inTime = probe.finish();
                 if (error == null) {
-                  // Close the circuit even if another server replied, because the key has then
-                  // moved.
+                  // Close the probed circuit even if the key has moved to another server, which
+                  // sent this reply.
                   close(id, cache, key);
                 } else if (inTime) {
                   scheduleProbe(id, shard, cache, key);

@@ -229,7 +229,7 @@ public final class DeferredStore implements FillStore {
   @Override
   public long silentNanos(StoreKey key) {
     if (!opener.hasFirstAttemptEnded()) {
-      // Keep commands from timing out while connecting, which has its own timeout.
+      // Report progress so that commands do not time out. Connecting has its own timeout.
       return 0;
     }
     FillStore store = openedStore();
@@ -242,7 +242,10 @@ public final class DeferredStore implements FillStore {
     return store == null ? env.wallMillis() : store.nowMillis(key);
   }
 
-  /** Returns 0 until the store is open, so that values loaded by then miss no tag invalidation. */
+  /**
+   * Returns 0 until the store is open. A value whose load starts before then gets 0 as its start
+   * time, so every tag invalidation counts as newer than the value.
+   */
   @Override
   public long earliestMillis(StoreKey key) {
     FillStore store = openedStore();

@@ -23,12 +23,12 @@ public final class DroppedKeys {
   private static final int STRIPE_BITS = 16;
   private static final int MAX_REQUEUED = 100_000;
 
-  /** The store's clock may run slower than ours by one part in this many. */
+  /** Allows for a store clock that runs up to 1% slower than this process's clock. */
   private static final int DRIFT_DIVISOR = 100;
 
   /**
-   * When each stripe last had an invalidation dropped, and when a key's was queued again. Times are
-   * nanoseconds since {@code originNanos}; 0 means never.
+   * The time of each stripe's last dropped invalidation, and the time at which each key's
+   * invalidation was requeued. Times are nanoseconds since {@code originNanos}; 0 means never.
    */
   private record Table(
       AtomicLongArray drops, LruMap<StoreKey, Long> requeued, Predicate<StoreKey> requeue) {}
@@ -37,7 +37,7 @@ public final class DroppedKeys {
   private final long originNanos;
   private final long marginMillis;
 
-  /** Null until an invalidation is dropped. It is never freed, because a value can have any TTL. */
+  /** Created at the first drop. It is never freed, as an outdated value may have any TTL. */
   private final AtomicReference<@Nullable Table> table = new AtomicReference<>();
 
   DroppedKeys(Gateway gateway, CacheConfiguration<?, ?> config) {
@@ -72,7 +72,7 @@ public final class DroppedKeys {
       return false;
     }
     if (entry.loadStartMillis() == 0) {
-      // An adopted value has no load time, so its key is invalidated once instead.
+      // A value in an adopted cache has no load timestamp to compare, so invalidate its key once.
       Long requeuedAt = current.requeued.get(key);
       if (requeuedAt != null && requeuedAt > droppedAt) {
         return sinceNanos - originNanos <= requeuedAt;
@@ -82,7 +82,8 @@ public final class DroppedKeys {
       }
       return true;
     }
-    // Compare ages, as the store's clock may have been unknown when the invalidation was dropped.
+    // Compare ages instead of timestamps, because the store's clock may have been unknown when the
+    // invalidation was dropped.
     long dropAge = (now() - droppedAt) / 1_000_000L;
     long entryAge = gateway.store().nowMillis(key) - entry.loadStartMillis();
     return entryAge >= dropAge - dropAge / DRIFT_DIVISOR - marginMillis;

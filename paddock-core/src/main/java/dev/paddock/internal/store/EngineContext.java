@@ -84,7 +84,7 @@ public final class EngineContext {
     return new EngineContext(env, store, options, wording, events, problems, closed, stopped);
   }
 
-  /** Returns the option names for messages about the whole engine. Each cache has its own. */
+  /** Returns how options are named in messages that are not about one particular cache. */
   public Wording wording() {
     return wording;
   }
@@ -106,7 +106,7 @@ public final class EngineContext {
     return stopped;
   }
 
-  /** Counts an asynchronous call until it completes. Past the limit, fails it and returns false. */
+  /** Counts an asynchronous call as pending. If too many are, fails the call and returns false. */
   public boolean admit(String cache, CompletableFuture<?> call, int keys) {
     if (pendingCalls.addAndGet(keys) > MAX_PENDING_CALLS) {
       pendingCalls.addAndGet(-keys);
@@ -155,19 +155,16 @@ public final class EngineContext {
     }
   }
 
-  /** Returns a new lease owner ID: 128 random bits in hexadecimal. */
   public String newOwner() {
     HexFormat hex = HexFormat.of();
     return hex.toHexDigits(env.randomLong()) + hex.toHexDigits(env.randomLong());
   }
 
-  /** Returns 64 random bits, of which the lower 32 are not all zero. */
   public long newEpoch() {
     long epoch = env.randomLong();
     return (int) epoch == 0 ? epoch + 1 : epoch;
   }
 
-  /** Returns a random number in [0, 1). */
   public double randomUnit() {
     return env.randomUnit();
   }

@@ -81,13 +81,11 @@ public final class Gateway {
     return env.nanoTime();
   }
 
-  /** Returns the time since a command last failed, or null if none has. */
   public @Nullable Duration sinceFailure() {
     Long failed = lastFailureNanos;
     return failed == null ? null : Duration.ofNanos(env.nanoTime() - failed);
   }
 
-  /** Returns whether the command timeout has passed since the given time. */
   public boolean isOverdue(long sentNanos) {
     return env.nanoTime() - sentNanos >= timeoutMillis * 1_000_000L;
   }
@@ -201,7 +199,7 @@ public final class Gateway {
     return key -> Objects.requireNonNullElseGet(replies.get(key), () -> store.read(key));
   }
 
-  /** Reports a problem early if the store would not accept keys like this one. */
+  /** Checks in the background that the store accepts such a key, and reports a problem if not. */
   public void probe(String cache, StoreKey key) {
     store
         .probe(key)
@@ -233,7 +231,6 @@ public final class Gateway {
     return breaker.openShards();
   }
 
-  /** Fails the commands in progress and closes the store. */
   public void close() {
     stopped = true;
     breaker.stopProbing();
@@ -295,7 +292,8 @@ public final class Gateway {
       if (extraTimeouts == 0 || silent == Long.MAX_VALUE) {
         return silent;
       }
-      // Count the extra timeouts from sending, so that they overlap any extra time of the store's.
+      // Measure the batch's extra time from when it was sent. The store may extend the deadline
+      // too, and the two extensions must not add up.
       long allowance = extraTimeouts * timeoutMillis * 1_000_000L;
       return Math.min(silent, env.nanoTime() - sentNanos - allowance);
     }
@@ -323,7 +321,7 @@ public final class Gateway {
           true);
     }
 
-    /** Returns the callback and clears it, because this object may stay in the deadline queue. */
+    /** Returns and clears the callback, so that the deadline queue does not keep it in memory. */
     private @Nullable StoreCallback<T> takeCallback() {
       StoreCallback<T> to = callback;
       callback = null;

@@ -64,7 +64,7 @@ public final class PendingInvalidations {
         .thenCompose(reply -> reply);
   }
 
-  /** Replays the key's queued invalidation, if any, and reports a failure. */
+  /** Replays the key's queued invalidation, if any. {@code then} receives the failure, or null. */
   public void replayKey(StoreKey key, Consumer<@Nullable StoreException> then) {
     replay(hasKey(key) ? List.of(new Target(key, false)) : List.of(), then);
   }
@@ -74,7 +74,7 @@ public final class PendingInvalidations {
     return !queue.isEmpty() && !queuedTags(tags).isEmpty();
   }
 
-  /** Replays what {@link #hasTag} found, and reports the first failure. */
+  /** Like {@link #replayKey}, but for a queued clear and the queued invalidations of these tags. */
   public void replayTags(List<String> tags, Consumer<@Nullable StoreException> then) {
     List<Target> targets = queue.isEmpty() ? List.of() : queuedTags(tags);
     if (targets.stream().anyMatch(this::isUnreachable)) {
@@ -87,7 +87,8 @@ public final class PendingInvalidations {
   }
 
   /**
-   * Returns whether the circuit breaker is open for either shard that a tag invalidation writes.
+   * Returns whether an open circuit blocks a tag invalidation, which writes to both the tag's shard
+   * and the shard of the cache's invalidation timestamp.
    */
   private boolean isUnreachable(Target tag) {
     return gateway.isCircuitOpen(tag.key)
@@ -108,7 +109,8 @@ public final class PendingInvalidations {
 
   private List<Target> queuedTags(List<String> tags) {
     List<Target> queued = new ArrayList<>();
-    // Check for a queued clear last: an overflow adds the clear before it removes the tags.
+    // Check for a queued clear last. A concurrent overflow adds a clear and then removes the tags,
+    // so this order cannot miss both.
     for (int i = 0; i <= tags.size(); i++) {
       Target target =
           new Target(BarrierRequest.keyOf(space, i < tags.size() ? tags.get(i) : null), true);
@@ -120,8 +122,8 @@ public final class PendingInvalidations {
   }
 
   /**
-   * Creates the exception for a command that a failed replay has blocked. If the replay's outcome
-   * is unknown, so is that of a write, because the replay may have changed its key.
+   * Creates the exception for a command that was not sent because a replay failed. For a write,
+   * {@code mayHaveHappened} is copied from the replay, which may have changed the same key.
    */
   private static StoreException replayFailure(Throwable wrapped, boolean write) {
     Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();

@@ -23,10 +23,10 @@ public final class Problems {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** A problem that has not recurred for this long ends, or can be ended by any success. */
+  /** After this long without recurring, a problem is resolved by a success on any key or shard. */
   private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The kinds of problem that stay listed beyond {@link #RECOVERY_NANOS} without recurring. */
+  /** The kinds of problem that do not expire after {@link #RECOVERY_NANOS}, as all others do. */
   private static final Set<Kind> LASTING_KINDS =
       EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,

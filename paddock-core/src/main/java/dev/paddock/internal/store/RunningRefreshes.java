@@ -14,9 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class RunningRefreshes {
   public interface Refresh {
-    /**
-     * Returns whether the refresh no longer counts, because it holds no thread and may never end.
-     */
+    /** Returns whether to stop counting this refresh, which holds no thread and may never end. */
     boolean isAbandoned();
   }
 

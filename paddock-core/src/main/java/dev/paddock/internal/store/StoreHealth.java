@@ -57,7 +57,8 @@ final class StoreHealth {
     if (stored) {
       problems.resolve(cache, Kind.STORE_FULL, shard);
     }
-    // Clear WRITES_REJECTED when an outage ends too, because its onset can cause that problem.
+    // Writes that fail as an outage begins can be reported as WRITES_REJECTED, so the end of the
+    // outage resolves that problem too.
     if (problems.resolve(cache, Kind.STORE_UNAVAILABLE, shard) || stored) {
       problems.resolve(cache, Kind.WRITES_REJECTED, shard);
     }
