@@ -13,8 +13,8 @@ import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import java.lang.reflect.Array;
 
 /**
- * Reads a primitive that is allowed to be missing as 0 or false. Jackson treats it as an explicit
- * null, which the strict mapper rejects.
+ * Reads a primitive property as 0 or false if it is optional and missing from the JSON. By default,
+ * Jackson treats a missing primitive as null, which {@link StrictMapper} rejects.
  */
 final class MissingPrimitives extends BeanDeserializerModifier {
   private static final long serialVersionUID = 1;

@@ -18,8 +18,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the custom handler, which blocks, on a few threads. Equal calls that have not started share
- * one run. A run that has started is never shared, because it may predate the caller's commit.
+ * Runs the blocking {@link Outbox.CustomHandler} on a few threads. Queued calls with equal
+ * arguments share one run. A call never joins a run in progress, because that run may have started
+ * before the caller's transaction committed.
  */
 final class CustomHandlerExecutor {
   static final int MAX_RUNNING = 8;
@@ -140,7 +141,7 @@ final class CustomHandlerExecutor {
             });
     try {
       if (!call.done.isDone()) {
-        // The handler gets a copy, because the payload is part of a map key.
+        // Copy the payload, because it is part of a map key and the handler might modify it.
         byte[] payload = new byte[call.arguments.payload.remaining()];
         call.arguments.payload.get(0, payload);
         handler.deliver(call.arguments.cache, payload);

@@ -54,9 +54,9 @@ final class DeliveryOutage {
   }
 
   /**
-   * Pings Redis during an outage. A reply ends the outage, so the next committing thread waits for
-   * its delivery again. Otherwise that delivery could evict a value that the thread puts
-   * afterwards.
+   * Pings Redis during an outage, and ends the outage if Redis replies. Committing threads must
+   * wait for their deliveries again as soon as Redis is back, because a background delivery could
+   * evict a value that the thread puts after its commit.
    */
   void probe() {
     Supplier<CompletionStage<?>> due = ping;

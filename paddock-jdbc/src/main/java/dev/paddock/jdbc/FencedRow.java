@@ -186,9 +186,10 @@ public final class FencedRow {
    *     constraint
    */
   public FenceOutcome claim(Connection connection, Lease lease, List<?> key) throws SQLException {
-    // A missing row is inserted, because otherwise a stale holder could still insert it. Older
-    // Paddock versions would ignore a token in a second table, and a gap lock needs InnoDB and ends
-    // at the commit. NOT NULL columns get no invented values, because those would be read as data.
+    // Insert a missing row to hold the token, or a stale holder could still insert that row. The
+    // alternatives do not work: older Paddock versions would ignore a token in a second table, and
+    // a gap lock needs InnoDB and ends at the commit. Do not make up values for NOT NULL columns,
+    // because the application would read them as data.
     try {
       return fenceOnly.write(connection, lease, key, List.of());
     } catch (SQLException e) {
@@ -285,14 +286,15 @@ public final class FencedRow {
           return new FenceOutcome.Rejected(token, fence.token());
         }
         if (mysql && wasOurs) {
-          // Accept: with useAffectedRows=true, an update that changes nothing reports 0 rows.
+          // The row already has this lease's token, so the update matched it. With
+          // useAffectedRows=true, MySQL reports 0 rows for an update that changes no value.
           return new FenceOutcome.Accepted(token);
         }
         wasOurs = fence.token() == token;
         continue;
       }
       if (violation != null) {
-        // The row is still missing, so the insert violated some other constraint.
+        // The row is still missing, so the violation was not caused by a concurrent insert of it.
         throw violation;
       }
       violation = insert(connection, mysql, token, uniqueId, key, columns);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The statements of a {@link FencedRow}, each with its parameters in order.
+ * The SQL of a {@link FencedRow}. Each tag lists the statement's bind parameters in order.
  *
  * @param update values, token, id, key, token, token, id
  * @param select key

@@ -66,8 +66,9 @@ final class MySqlDialect {
   }
 
   /**
-   * Returns the clause that turns an insert into a fenced upsert. It compares the key because any
-   * unique index can trigger it. Assignments see earlier ones, so the token comes last.
+   * Returns the clause that turns an insert into a fenced upsert. The clause checks the key,
+   * because a conflict on another unique index triggers it too. It assigns the token last, because
+   * the other assignments must still see the old token.
    */
   static String onDuplicateKey(List<String> keys, List<String> values, String fence, String owner) {
     String accepted =

@@ -13,16 +13,14 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the <em>head</em> of each state, which is the row that is due first.
- *
- * <p>A <em>sweep</em> reads the index from its start, which is normally cheap and runs in every
- * poll. While an old snapshot is open, as during {@code pg_dump}, the database keeps deleted rows,
- * and a sweep reads them all. Slow sweeps therefore run as rarely as every 30 seconds. Timing them
- * works on every database and needs no privileges, unlike asking for the oldest snapshot.
- *
- * <p>In between, each known state is searched from its last head, or from 10 seconds ago. Only a
- * sweep finds a row that commits later than that after its insert, or the first rows of a state
- * that only other relays have used.
+ * Finds the <em>head</em> of each {@link OutboxRow} state, which is the row that is due first.
+ * <p>Normally, every poll runs a cheap <em>sweep</em>, which reads the index from its start. While
+ * an old snapshot is open, as during {@code pg_dump}, the database keeps deleted rows, and a sweep
+ * reads them all. So if sweeps become slow, this class runs them up to 30 seconds apart. Measuring
+ * sweeps works on every database and needs no privileges, unlike asking for the oldest snapshot.
+ * <p>Between sweeps, the search in each known state starts at the due time of its last head, or 10
+ * seconds ago if that is earlier. Some rows must therefore wait for the next sweep: those that
+ * commit over 10 seconds after their due time, and those in a state that is new to this relay.
  */
 final class NextDueRowFinder {
   private static final long LOOK_BACK_MILLIS = 10_000;
@@ -34,7 +32,7 @@ final class NextDueRowFinder {
   private final OutboxStore store;
   private final Environment env;
 
-  /** For each known state, the due time at which its search starts. */
+  /** Maps each known row state to the earliest due time that the next search will look at. */
   private final Map<Long, Long> searchStarts = new ConcurrentSkipListMap<>();
 
   // These fields need no lock, because each poll happens-before the next.
@@ -48,7 +46,6 @@ final class NextDueRowFinder {
     this.lastSweepNanos = env.nanoTime();
   }
 
-  /** Returns the row that is due first in each state, ordered by state. */
   List<OutboxRow> read(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
@@ -80,7 +77,7 @@ final class NextDueRowFinder {
     List<OutboxRow> heads = store.heads();
     lastSweepNanos = env.nanoTime();
     long cost = lastSweepNanos - began - (heads.size() + 1) * roundTripNanos;
-    // Require two slow sweeps in a row, because one may be caused by a pause of this process.
+    // Back off only after two slow sweeps in a row, because a JVM pause can slow a single sweep.
     long confirmed = Math.min(cost, lastSweepCostNanos);
     lastSweepCostNanos = cost;
     pauseNanos =

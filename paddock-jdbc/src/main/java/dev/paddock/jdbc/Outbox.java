@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class Outbox implements AutoCloseable {
   private static final String DEFAULT_TABLE = "paddock_outbox";
 
-  /** The length limit leaves room for the index suffix in PostgreSQL's 63-character names. */
+  /** Allows 59 characters, so that the index name fits PostgreSQL's limit of 63. */
   private static final Pattern TABLE_NAME_PATTERN =
       Pattern.compile("(?:[A-Za-z_][\\w$]*\\.){0,2}[A-Za-z_][\\w$]{0,58}");
 
@@ -111,8 +111,8 @@ public final class Outbox implements AutoCloseable {
   }
 
   /**
-   * Stops the relay. Transactions still work, so that requests can drain; other relays take over
-   * their rows. Idempotent.
+   * Stops the relay. Transactions still work, so that requests in progress can finish. The relays
+   * of other processes take over their rows. Idempotent.
    */
   @Override
   public void close() {
@@ -146,9 +146,7 @@ public final class Outbox implements AutoCloseable {
       this.paddock = paddock;
     }
 
-    /**
-     * Sets the unquoted table name, optionally with a schema; {@code paddock_outbox} by default.
-     */
+    /** Sets the unquoted table name, which may have a schema; {@code paddock_outbox} by default. */
     public Builder table(String table) {
       this.table = tableName(table);
       return this;

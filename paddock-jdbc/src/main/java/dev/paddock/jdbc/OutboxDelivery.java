@@ -26,18 +26,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Sends committed rows to Redis and collects a receipt for each one that Redis confirms. */
+/** Sends committed rows to Redis. The relay later marks the confirmed rows as delivered. */
 final class OutboxDelivery {
-  /** The receipt queue's capacity. A row whose receipt is dropped is delivered again. */
+  /** A confirmed row that does not fit in the queue stays unmarked and is delivered again. */
   private static final int MAX_RECEIPTS = 100_000;
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
-  /** This must stay below ten seconds, or relays would assume that the clock was set back. */
+  /** Must stay below ten seconds, or relays would assume that the database clock was set back. */
   private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
   /** A delivered row's ID, and the state that the relay must record for it. */
-  @SuppressWarnings("ArrayRecordComponent") // Receipts are never compared.
+  @SuppressWarnings("ArrayRecordComponent") // These records are never compared.
   record Receipt(byte[] id, long state) {}
 
   final LongAdder delivered = new LongAdder();
@@ -190,8 +190,9 @@ final class OutboxDelivery {
       return ready.thenCompose(
           read -> callHandler(via, invalidation.cache(), argument).thenApply(done -> read));
     }
-    // Send the invalidation even if the steps above failed, though the row then stays undelivered.
-    // If the send fails too, it queues a retry, which protects the caller's next read.
+    // Send the invalidation even if reading the generation or logging the change failed, although
+    // the row then counts as undelivered. A failed send is still useful: the cache queues the
+    // invalidation for a retry, which keeps the caller's next read from seeing the old value.
     return ready
         .handle((read, error) -> error == null)
         .thenCompose(announced -> sendVia(via, invalidation, announced))
@@ -207,8 +208,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Returns how much longer relays must leave new rows to the transaction that inserted them. A
-   * relay's delivery would also evict the values that this transaction has put.
+   * Returns the extra time that a transaction gets to deliver its rows before a relay takes over.
+   * Unlike the transaction, a relay would also evict the values that the transaction has put.
    */
   long extraTakeoverDelayMillis(int rows) {
     if (!(handler instanceof DeliveryRoute route)) {
@@ -219,7 +220,10 @@ final class OutboxDelivery {
         : Math.min(MAX_EXTRA_TAKEOVER_DELAY_MILLIS, rows * TAKEOVER_DELAY_MILLIS_PER_ROW);
   }
 
-  /** Returns whether only Paddock's own code awaits deliveries, so no thread switch is needed. */
+  /**
+   * Returns whether one of Paddock's integrations uses this outbox. If so, only Paddock's own code
+   * waits for deliveries, so their futures can complete without switching to the executor.
+   */
   boolean hasDeliveryRoute() {
     return handler instanceof DeliveryRoute;
   }
@@ -235,8 +239,8 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
-    // Finish the scheduled repeats even if this relay can detect Redis restarts. Otherwise a relay
-    // that cannot detect them would restart the schedule forever.
+    // Keep a row on its repeat schedule even if this relay can detect Redis restarts. If the row
+    // left the schedule, a relay that cannot detect restarts would start it over again and again.
     if (row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED) {
       return row.state() + 1;
     }

@@ -16,7 +16,6 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The SQL that differs between the supported databases. */
 enum OutboxDialect {
   POSTGRESQL("CAST(EXTRACT(EPOCH FROM clock_timestamp()) * 1000 AS BIGINT)"),
   // Count in UTC, because UNIX_TIMESTAMP(NOW(3)) is ambiguous when daylight saving time ends.

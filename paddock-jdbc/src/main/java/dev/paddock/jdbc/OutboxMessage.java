@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payload of a row. Processes of different versions share it, so a change needs a new version
- * byte.
+ * The payload of a row. Different Paddock versions may share the table, so any change to the
+ * encoding needs a new {@link #VERSION}.
  *
  * @param invalidation what to send; for a custom message, it only supplies the cache name and a key
  *     for routing

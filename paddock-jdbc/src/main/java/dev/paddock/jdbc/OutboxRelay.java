@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Polls the table: marks delivered rows, delivers abandoned ones, repeats those that Redis may have
  * lost and deletes those past their retention.
  *
- * <p>Rows are selected by state, so none is lost if they commit out of order. A poll is a chain of
- * executor tasks and holds no connection while it waits for Redis.
+ * <p>Rows are selected by state, not by ID, so a row that commits late is not skipped. A poll is a
+ * chain of executor tasks and holds no connection while it waits for Redis.
  */
 final class OutboxRelay {
   private static final long CLAIM_MILLIS = 2_000;
@@ -37,7 +37,7 @@ final class OutboxRelay {
   /** A due time that is this much later than expected means that the clock was set back. */
   private static final long CLOCK_STEP_MILLIS = 10_000;
 
-  /** Counting scans the backlog, so a large one is counted less often. */
+  /** The pause between counts of the backlog grows with its size, because a count scans it. */
   private static final long COUNT_PAUSE_NANOS_PER_ROW = 20_000;
 
   final OutboxDelivery delivery;
@@ -99,7 +99,7 @@ final class OutboxRelay {
         id, cache, payload, OutboxRow.NEW, now + takeoverDelayMillis + extraMillis);
   }
 
-  /** Copies rows that have not been inserted yet, with IDs and due times that count from now. */
+  /** Copies buffered rows, giving them the IDs and due times of rows that are created now. */
   List<OutboxRow> withNewDueTimes(List<OutboxRow> rows) {
     long extraMillis = delivery.extraTakeoverDelayMillis(rows.size());
     return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();
@@ -151,9 +151,7 @@ final class OutboxRelay {
                 });
   }
 
-  /**
-   * Handles one batch of each state, so that none starves. Returns whether more work is waiting.
-   */
+  /** Handles one batch per row state, so that none starves. Returns whether work remains. */
   private CompletableFuture<Boolean> poll() throws SQLException {
     delivery.outage.probe();
     long roundTripNanos = syncDatabaseClock();

@@ -8,10 +8,10 @@ import dev.paddock.spi.Generation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of the outbox table. Its state is a constant below or a {@link #stateOf generation}.
- *
- * @param replacement a payload for the custom handler that the committing thread delivers instead
- *     of this row; not stored
+ * One row of the outbox table. Its state is one of the constants below, or {@linkplain #stateOf
+ * identifies} the {@link Generation} of the server that the row was delivered to.
+ * @param replacement if not null, the committing thread passes this payload to the custom handler
+ *     instead of sending the row; it is not stored in the table
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record OutboxRow(
@@ -21,7 +21,7 @@ record OutboxRow(
     long state,
     long dueAt,
     byte @Nullable [] replacement) {
-  /** The state of an inserted row. Its transaction delivers it, or a relay once it is due. */
+  /** The row awaits delivery by its own transaction. A relay takes over at the due time. */
   static final long NEW = 0;
 
   /** A relay is delivering the row. It becomes due again if that relay fails. */

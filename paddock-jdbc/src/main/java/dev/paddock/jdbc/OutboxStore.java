@@ -8,7 +8,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The committed rows of one outbox, as its relay sees them. Each method is its own transaction. */
+/** The committed rows of one outbox, as its relay sees them. Each statement commits by itself. */
 interface OutboxStore {
   /** The maximum number of rows that one call accepts or returns. */
   int BATCH_SIZE = 512;
@@ -27,7 +27,7 @@ interface OutboxStore {
   /** Returns the first row in a state that is due at or after the given time. */
   @Nullable OutboxRow head(long state, long dueFrom) throws SQLException;
 
-  /** Returns a batch of rows in the head's state, due from the head's time until {@code dueBy}. */
+  /** Returns a batch of rows in the state of {@code head}, from that row up to {@code dueBy}. */
   List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
   /** Reserves the rows still in {@code state} and due by {@code dueBy}, and returns how many. */

@@ -80,7 +80,6 @@ final class OutboxTable implements OutboxStore {
     }
   }
 
-  /** Inserts rows in the caller's transaction. */
   void insert(Connection connection, List<OutboxRow> rows, long createdAt) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(insert)) {
       int added = 0;
@@ -206,7 +205,7 @@ final class OutboxTable implements OutboxStore {
     return parameters;
   }
 
-  /** Rounds up to a power of two, so that few variants reach the driver's statement cache. */
+  /** Rounds the ID count up to a power of two, so the driver has fewer statements to cache. */
   private static int paddedSize(List<byte[]> ids) {
     return Integer.highestOneBit(2 * ids.size() - 1);
   }

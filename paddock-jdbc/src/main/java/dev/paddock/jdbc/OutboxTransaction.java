@@ -177,7 +177,7 @@ public final class OutboxTransaction {
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> committed = new ArrayList<>(rows);
-    // Also send rows that the caller forgot to flush. They only lack protection against crashes.
+    // Also send rows that the caller forgot to flush, although no relay can retry them.
     committed.addAll(bufferedRows);
     boolean complete = !overflowed;
     reset();

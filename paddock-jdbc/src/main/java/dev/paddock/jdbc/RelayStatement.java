@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * serializable read can abort the application's writers. On MySQL, a single auto-committed
  * statement is safe at every level except READ UNCOMMITTED.
  *
- * <p>This class never sets the isolation level of a server's session. Behind a pooler such as
- * PgBouncer, the next transaction on that session belongs to the application.
+ * <p>Except on H2, this class never changes a session's isolation level. Behind a pooler such as
+ * PgBouncer, the application's next transaction could inherit that level.
  */
 final class RelayStatement implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 10;
@@ -62,13 +62,15 @@ final class RelayStatement implements AutoCloseable {
         yield results;
       }
       case MYSQL -> {
-        // Set the level for the next transaction only. If none starts, the rollback discards it.
+        // Set the isolation level for the next transaction only. If the statement fails before it
+        // starts a transaction, the rollback in close() discards the setting.
         needsRollback = true;
         command("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
         yield send(sql, parameters);
       }
       case H2 -> {
-        // Set the connection's level: H2 has none per transaction, and never shares a session.
+        // H2 can set the isolation level only per connection. This is safe, because H2 connections
+        // never share a session, and close() restores the level.
         connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
         yield send(sql, parameters);
       }
@@ -95,7 +97,6 @@ final class RelayStatement implements AutoCloseable {
     }
   }
 
-  /** Restores the connection's original settings. */
   @Override
   public void close() throws SQLException {
     if (statement != null) {

@@ -23,9 +23,8 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Registers meters, and adds a common set of tags to each. */
 final class Meters {
-  /** The tag value for an operation or lock name that has no value of its own. */
+  /** The catch-all tag value for unlisted operations and for locks without a tag value. */
   static final String OTHER = "other";
 
   private static final Duration[] BUCKETS = {

@@ -45,7 +45,6 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class PaddockMetrics implements PaddockListener, LeaseListener {
-  /** The maximum number of values of the {@code lease} tag. Further values become "other". */
   static final int LEASE_TAGS_MAX = 100;
 
   private final MeterRegistry registry;

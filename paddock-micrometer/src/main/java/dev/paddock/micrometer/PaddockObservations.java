@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Wrap the loader each time you call the cache, because wrapping captures the current
  * observation. That observation becomes the parent of a wait. It is also the parent of a load if
- * the loader's thread has no current observation, as is usual on Paddock's executor, even if it has
- * ended by then.
+ * the loader's thread has no current observation, as is usual on Paddock's executor. The parent may
+ * have ended by the time the load starts.
  *
  * <p>This class is thread-safe.
  *

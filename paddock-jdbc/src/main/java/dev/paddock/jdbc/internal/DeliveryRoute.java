@@ -19,20 +19,18 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   /** Passed instead of the committing thread's ID when a relay delivers a row. */
   long RELAY = 0;
 
-  /** Returns the invalidator for the server that this route delivers to. */
   Invalidator invalidator();
 
-  /** Returns whether a custom row may affect shards other than its sample key's. */
+  /** Returns whether a custom invalidation may affect more shards than that of its sample key. */
   default boolean spansShards(byte[] custom) {
     return true;
   }
 
-  /** Returns the server's {@link Generation}. A route may add a fallback for a failed read. */
+  /** Lets an implementation add a fallback in case reading the {@link Generation} fails. */
   default CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
     return byInvalidator;
   }
 
-  /** Sends the invalidation of a key, a tag or a whole cache. */
   default CompletionStage<?> send(Invalidation invalidation) {
     return invalidator().send(invalidation);
   }
@@ -48,8 +46,8 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
 
   /**
    * Returns a payload to pass to {@link #deliver} instead of sending the row, or null to send the
-   * row. It lets a transaction keep its own puts, so only the committing thread calls it, never a
-   * relay.
+   * row. This lets a transaction avoid evicting the values that it has put itself. Only the
+   * committing thread calls this method, never a relay.
    */
   default byte @Nullable [] replacementPayload(
       Invalidation invalidation, byte @Nullable [] custom) {
@@ -66,7 +64,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return send(invalidation);
   }
 
-  /** Delivers a batch and counts its confirmed rows. A stopped route leaves them in the table. */
+  /** Runs a delivery unless {@link #isStopped}. Returns how many rows Redis confirmed. */
   default CompletableFuture<Integer> runUnlessStopped(Supplier<CompletableFuture<Integer>> batch) {
     return batch.get();
   }
@@ -76,6 +74,6 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return false;
   }
 
-  /** Returns the route for a relay's next batch: this route, or its one fallback route. */
+  /** Returns the handler for a relay's next batch: this one, or one with a spare connection. */
   DeliveryRoute forRelay();
 }

@@ -11,7 +11,7 @@ import redis.clients.jedis.Connection;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.util.Pool;
 
-/** An application's pool. Its connections have Paddock's timeout only while they are borrowed. */
+/** The application's pool. A connection has Paddock's timeout only while Paddock borrows it. */
 final class ApplicationConnections extends Connections {
   static final String NAME = "the application's RedisClient";
 
@@ -84,8 +84,8 @@ final class ApplicationConnections extends Connections {
   }
 
   /**
-   * Returns 0 while a read is pending, unless the previous read broke its connection. Paddock
-   * cannot see bytes arrive on the application's sockets.
+   * Treats the server as responsive while a read is pending, because Paddock cannot see bytes
+   * arrive on the application's sockets. This does not apply after a read has broken a connection.
    */
   @Override
   long silentNanos() {

@@ -86,7 +86,6 @@ final class ClusterRoutes implements Routes {
     this.unshardedSubscriptions = new ClusterSubscriptions(context, false, this);
   }
 
-  /** Reads the slot map from the first node that answers. */
   private void refreshSlots() {
     if (closed) {
       return;
@@ -146,7 +145,7 @@ final class ClusterRoutes implements Routes {
         });
   }
 
-  /** Parses an address, or returns null if it is unknown. An empty host means the queried one. */
+  /** Parses a node of a CLUSTER SLOTS reply. Returns null if its address is unknown. */
   private static @Nullable HostAndPort parseAddress(HostAndPort asked, List<?> node) {
     String host = node.get(0) instanceof byte[] name ? new String(name, UTF_8) : "";
     if (host.equals("?") || !(node.get(1) instanceof Long port)) {
@@ -199,7 +198,6 @@ final class ClusterRoutes implements Routes {
     return new NonReconnectingConnection(address, context.withTimeouts(target.config()));
   }
 
-  /** Returns whether a node owns any slot in the current slot map. */
   boolean isPrimary(Node node) {
     for (Node primary : primaryBySlot) {
       if (primary == node) {

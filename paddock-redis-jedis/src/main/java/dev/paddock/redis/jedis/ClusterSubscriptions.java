@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 /** Manages a store's pub/sub subscriptions on a cluster. Thread-safe. */
 final class ClusterSubscriptions {
   /*
-   * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages.
-   * So each primary with subscribers needs its own connection and thread. Older versions broadcast
-   * every message, so the slot's primary works there too.
+   * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages. So
+   * each primary with subscribers needs its own connection and thread. Older versions broadcast
+   * every message, so subscribing on the slot's primary works for them too.
    */
 
   private final StoreContext context;

@@ -31,7 +31,6 @@ abstract class Connections {
 
   abstract HostAndPort address();
 
-  /** Returns how logs and error messages refer to the server. */
   abstract String name();
 
   abstract Pool<Connection> pool();
@@ -51,7 +50,7 @@ abstract class Connections {
         pool().returnResource(connection);
       }
     } catch (JedisException e) {
-      // Only log a failure to replace the connection. The next borrower retries and reports it.
+      // The pool could not open a replacement. The next borrower retries and reports any error.
       System.getLogger(Connections.class.getPackageName())
           .log(System.Logger.Level.DEBUG, "a connection was not replaced");
     }

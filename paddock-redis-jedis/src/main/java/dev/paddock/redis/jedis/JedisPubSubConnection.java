@@ -57,7 +57,6 @@ final class JedisPubSubConnection implements PubSubConnection {
     this.events = events;
   }
 
-  /** Returns a connector that runs the blocking {@code connect} on a new thread. */
   static Connector connector(StoreContext context, boolean sharded, Supplier<Connection> connect) {
     return events ->
         context

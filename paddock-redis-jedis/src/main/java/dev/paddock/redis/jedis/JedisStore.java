@@ -199,7 +199,6 @@ public final class JedisStore implements StoreFactory {
     workers.close();
   }
 
-  /** Connects to the server, the Sentinels or the cluster. Blocks. */
   private Routes connectRoutes(StoreContext context, OpenFailures failures) {
     if (client != null) {
       try (Connection probe = client.getResource()) {

@@ -204,7 +204,6 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     try {
       workers.awaitTermination(CLOSE_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
-      // Stop waiting, and let the shutdown finish in the background.
       Thread.currentThread().interrupt();
     }
   }

@@ -88,7 +88,10 @@ final class Node {
     return connections;
   }
 
-  /** Returns an object that changes with each reconnect, since the server's clock may differ. */
+  /**
+   * Returns an object that identifies the server. It is replaced after a connection failure other
+   * than a read timeout, because the address may now lead to another server with another clock.
+   */
   Object identity() {
     return identity;
   }
@@ -102,7 +105,7 @@ final class Node {
   }
 
   /**
-   * Borrows an idle connection, or returns null if there is none or the node is down. If all
+   * Borrows an idle connection, or returns null if there is none or the last connect failed. If all
    * connections are busy and the pool has room, opens another in the background.
    */
   @Nullable Connection tryBorrowIdle() {
@@ -201,7 +204,7 @@ final class Node {
     }
   }
 
-  /** Retires a failed connection and the rest of its pool, and returns the exception to report. */
+  /** Discards a failed connection and the rest of its pool. Returns the exception to report. */
   StoreException onConnectionLost(Connection connection, Throwable cause) {
     connection.setBroken();
     if (!NonReconnectingConnection.isRetired(connection)) {
@@ -240,7 +243,7 @@ final class Node {
     return new StoreException("not sent to Redis at " + name() + ": " + why, cause, false);
   }
 
-  /** Fails queued commands, and closes even busy connections unless the application owns them. */
+  /** Fails queued commands. If Paddock owns the pool, closes all connections, even busy ones. */
   void close() {
     pipelines.forEach(Pipeline::close);
     connections.close();

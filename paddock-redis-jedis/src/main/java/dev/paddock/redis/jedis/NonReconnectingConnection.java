@@ -18,8 +18,8 @@ import redis.clients.jedis.JedisSocketFactory;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /**
- * A connection that stays closed once it is closed. Jedis's own would reconnect without its
- * credentials and database.
+ * A connection that stays closed once it is closed. A plain Jedis connection would reconnect
+ * without authenticating or selecting its database.
  */
 final class NonReconnectingConnection extends Connection {
   private final SingleSocketFactory singleSocketFactory;
@@ -57,8 +57,8 @@ final class NonReconnectingConnection extends Connection {
         own.setBroken();
         requireNonNull(own.singleSocketFactory.openedSocket).close();
       } else {
-        // This call is safe although Jedis 6.0 lacks it: the connection comes from a RedisClient,
-        // which only later versions have.
+        // Jedis 6.0 lacks forceDisconnect(), but never reaches this branch: the connection comes
+        // from the application's RedisClient, a class that only later versions have.
         connection.forceDisconnect();
       }
     } catch (IOException e) {

@@ -28,7 +28,7 @@ final class OwnConnections extends Connections {
   private final Set<NonReconnectingConnection> openConnections = ConcurrentHashMap.newKeySet();
   private final AtomicInteger credentialRenewals = new AtomicInteger();
 
-  /** Creates an empty pool. {@code check} runs on each new connection, and throws to reject it. */
+  /** Creates an empty pool. {@code newConnectionCheck} throws to reject a connection. */
   OwnConnections(
       StoreContext context,
       HostAndPort address,

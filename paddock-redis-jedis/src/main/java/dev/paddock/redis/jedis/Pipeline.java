@@ -135,7 +135,6 @@ final class Pipeline {
     }
   }
 
-  /** Moves requests from the queue to the batch and writes them. */
   private void write(Connection connection, List<Request<?>> batch) {
     long bytes = 0;
     while (batch.size() < MAX_BATCH_COMMANDS && bytes < BATCH_BYTES_THRESHOLD) {

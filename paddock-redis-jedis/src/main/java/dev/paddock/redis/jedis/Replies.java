@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Converts the untyped replies of Jedis. */
 final class Replies {
   private Replies() {}
 

@@ -119,7 +119,7 @@ final class SentinelRoutes implements Routes {
         context, new OwnConnections(context, address, target.config(), this::checkRole), this);
   }
 
-  /** Rejects a new connection to a replica while the Sentinels may still name another server. */
+  /** Rejects connections to a replica until the Sentinels have had time to notice a failover. */
   private void checkRole(Connection connection) {
     try {
       requirePrimary(connection);
@@ -138,7 +138,7 @@ final class SentinelRoutes implements Routes {
     try {
       reply = connection.executeCommand(new CommandArguments(Command.ROLE));
     } catch (JedisDataException e) {
-      // If the server rejects ROLE, as its ACL may, trust the Sentinels.
+      // Trust the Sentinels if the server rejects ROLE, for example because of its ACL.
       return;
     }
     if (reply instanceof List<?> words

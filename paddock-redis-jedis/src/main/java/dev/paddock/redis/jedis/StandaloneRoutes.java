@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Routes every key to a single server. */
 final class StandaloneRoutes implements Routes {
   private final Node node;
   private final Subscriptions subscriptions;

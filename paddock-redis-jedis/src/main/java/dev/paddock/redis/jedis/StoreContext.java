@@ -15,11 +15,7 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/**
- * The settings and threads that all connections of a store share.
- *
- * @param connectionsMax the maximum number of connections to each server
- */
+/** The settings and threads that all connections of a store share. */
 record StoreContext(
     Environment environment,
     Workers workers,
@@ -28,7 +24,6 @@ record StoreContext(
     int connectionsMax) {
   private static final long MIN_CONNECT_TIMEOUT_MILLIS = 1_000;
 
-  /** Returns the command timeout, which is also the socket timeout. */
   int commandTimeoutMillis() {
     return clampTimeout(options.commandTimeout().toMillis());
   }
@@ -50,7 +45,7 @@ record StoreContext(
         .build();
   }
 
-  /** Returns the config for opening the store, which splits the connect timeout among the steps. */
+  /** Returns a config in which each startup step gets an equal share of the connect timeout. */
   JedisClientConfig withStartupTimeouts(JedisClientConfig config, int steps) {
     int step = clampTimeout(options.connectTimeout().toMillis() / steps);
     return DefaultJedisClientConfig.builder()

@@ -27,7 +27,7 @@ import redis.clients.jedis.SslVerifyMode;
  *
  * @param hosts one server, the Sentinels, or seed nodes of a cluster
  * @param primaryName the primary's name in the Sentinels' configuration; null without Sentinels
- * @param cluster whether the hosts are known to be cluster nodes; a single host may still be one
+ * @param cluster whether the hosts are known to be cluster nodes before connecting
  * @param config the settings for data servers; their timeouts are ignored
  */
 record Target(

@@ -23,7 +23,7 @@ final class Workers {
   private final ThreadPoolExecutor threads;
   private final Set<Thread> dedicatedThreads = ConcurrentHashMap.newKeySet();
 
-  /** A pooled or dedicated thread. The type lets callers avoid waiting for their own thread. */
+  /** A pooled or dedicated thread. It has its own type so that {@link #isWorker} can detect it. */
   private static final class Worker extends Thread {
     Worker(Runnable task, String name) {
       super(task, name);
@@ -58,7 +58,6 @@ final class Workers {
     }
   }
 
-  /** Computes a result on a worker. The stage fails if the pool is closed. */
   <T> CompletionStage<T> supply(Supplier<T> task) {
     try {
       return CompletableFuture.supplyAsync(task, threads);
@@ -97,7 +96,6 @@ final class Workers {
     return !threads.getQueue().isEmpty();
   }
 
-  /** Rejects new tasks, drops queued ones and interrupts running ones. */
   void close() {
     threads.shutdownNow();
   }

@@ -9,9 +9,9 @@
  * {@code Node} (the connections to one server), {@code JedisPubSubConnection} (the connection for
  * subscriptions).
  *
- * <p>A blocking cache read runs on its caller's thread, because a blocking socket wakes one thread
- * where an event loop wakes two. Connecting, retries and reads by interrupted threads go to the
- * workers, since an interrupt would close a virtual thread's socket.
+ * <p>A blocking cache read runs on its caller's thread, so that the reply wakes only one thread
+ * instead of an I/O thread and then the caller. Connecting, retries and reads by interrupted
+ * threads go to the workers, since an interrupt would close a virtual thread's socket.
  */
 @NullMarked
 package dev.paddock.redis.jedis;

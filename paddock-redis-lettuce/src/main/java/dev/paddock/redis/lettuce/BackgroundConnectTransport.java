@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transport that keeps trying to connect in the background, for a Redlock server that may be down
- * at startup. Commands wait for the first attempt. If that fails, they fail immediately and unsent
- * until a later attempt succeeds.
+ * at startup. Commands wait for the first attempt. If that attempt fails, commands are rejected
+ * without being sent until a later attempt succeeds.
  */
 final class BackgroundConnectTransport implements RedisTransport {
   private final String address;

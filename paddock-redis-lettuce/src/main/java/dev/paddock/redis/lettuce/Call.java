@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command and the future of its reply. It extends Lettuce's command class to avoid a second
- * future per command, and overrides only how the command completes.
+ * future per command.
  */
 final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   /*
@@ -48,12 +48,10 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     }
   }
 
-  /** Receives the progress and completion of commands. */
   interface Owner {
     /** Called exactly once for each command, when it ends. */
     void onEnded();
 
-    /** Called when an error reply means that the connection should be replaced. */
     default void onReconnectNeeded() {}
 
     /** Called when any part of a reply arrives. */

@@ -98,7 +98,6 @@ final class ChannelTracker {
       Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_TIMEOUT_NANOS);
       return step.whenComplete((nothing, failure) -> timer.cancel());
     } catch (RejectedExecutionException e) {
-      // Continue without a timeout, because the scheduler has been shut down.
       return step;
     }
   }

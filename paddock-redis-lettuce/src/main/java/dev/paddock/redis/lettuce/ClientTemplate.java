@@ -31,7 +31,7 @@ record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions o
           .computationThreadPoolSize(THREADS)
           .commandLatencyRecorder(CommandLatencyRecorder.disabled());
     }
-    // Set each shared resource explicitly, or Lettuce would shut it down with Paddock's own.
+    // Set each shared resource explicitly, or Lettuce would shut it down when the store closes.
     return sharedResources
         .mutate()
         .eventLoopGroupProvider(sharedResources.eventLoopGroupProvider())

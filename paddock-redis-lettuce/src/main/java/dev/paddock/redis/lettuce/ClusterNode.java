@@ -106,7 +106,6 @@ final class ClusterNode {
     return link;
   }
 
-  /** Sends a command, and starts connecting if this is the node's first one. */
   <T> CompletionStage<T> send(int slot, Call<T> call) {
     if (!started) {
       startLock.lock();
@@ -141,7 +140,6 @@ final class ClusterNode {
     return pendingBySlot.get(slot) > 0;
   }
 
-  /** Checks, after a failed command, whether Lettuce has replaced the connection. */
   private void refetchIfDue() {
     long last = connectionFetchedNanos.get();
     if (!link.isClosed() && environment.nanoTime() - last >= REFETCH_INTERVAL_NANOS) {

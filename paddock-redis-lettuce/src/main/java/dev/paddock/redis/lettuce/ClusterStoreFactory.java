@@ -28,7 +28,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Connects to a cluster, checks that it is suitable and opens a store on it. */
 final class ClusterStoreFactory implements StoreFactory {
 
   /**
@@ -43,12 +42,7 @@ final class ClusterStoreFactory implements StoreFactory {
   private final ClientTemplate template;
   private final List<RedisURI> seeds;
 
-  /**
-   * Creates a factory.
-   *
-   * @param applicationClient the client to use, or null to create one
-   * @param seeds private copies of the seed URIs; ignored with an application's client
-   */
+  /** Creates a factory. The seeds must be private copies, and are unused if a client is given. */
   ClusterStoreFactory(@Nullable RedisClusterClient applicationClient, List<RedisURI> seeds) {
     this(applicationClient, ClientTemplate.DEFAULT, seeds);
   }
@@ -75,7 +69,6 @@ final class ClusterStoreFactory implements StoreFactory {
     return open(environment, options, RedisFillStore::open);
   }
 
-  /** Returns a factory of lock stores that wait for the given number of replicas. */
   LeaseStoreFactory leases(int replicas) {
     return (environment, options) ->
         open(

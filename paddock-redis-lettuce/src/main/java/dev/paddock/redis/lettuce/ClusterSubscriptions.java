@@ -171,7 +171,6 @@ final class ClusterSubscriptions {
         });
   }
 
-  /** Ends all subscriptions, without blocking. */
   CompletionStage<Void> close() {
     closed = true;
     List<CompletableFuture<?>> ends = new ArrayList<>();

@@ -174,9 +174,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   /** Creates a new {@link Call} for each attempt to send a command. */
   private interface Command<T> {
-    /**
-     * Creates the call. If {@code firstKeyOnly}, a script declares only the first of its two keys.
-     */
+    /** Creates the call. For {@code firstKeyOnly}, see {@link Router.Mode#ASKING_ONE_KEY}. */
     Call<T> call(Call.Owner owner, boolean firstKeyOnly);
   }
 
@@ -226,8 +224,9 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   /**
-   * Returns the longest silence among the nodes with pending commands for the key's slot, of which
-   * a redirect or failover can leave several. Without any, returns that of the slot's primary.
+   * Returns how long the key's server has sent nothing. After a redirect or failover, several nodes
+   * can have pending commands for the key's slot, and the longest time counts. If no node has any,
+   * the slot's primary counts.
    */
   @Override
   public long silentNanos(byte[] key) {
@@ -291,7 +290,6 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return subscriptions;
   }
 
-  /** Returns the number of commands that are waiting for a retry. */
   int backingOffCount() {
     return router.backingOffCount();
   }
@@ -326,9 +324,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return node;
   }
 
-  /**
-   * Closes the nodes that have left, and moves queued commands and subscriptions to new primaries.
-   */
+  /** Closes removed nodes, and moves queued commands and subscriptions to new primaries. */
   private void onTopologyRefreshed() {
     Set<String> members = topology.nodeAddresses();
     nodes.forEach(

@@ -16,7 +16,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Opens and closes connections of a client. */
 final class Connections {
   private Connections() {}
 
@@ -61,7 +60,7 @@ final class Connections {
     }
   }
 
-  /** Closes a connection unless it is already closed, which Lettuce would warn about. */
+  /** Closes a connection if necessary. Lettuce logs a warning if one is closed twice. */
   static CompletableFuture<Void> close(StatefulConnection<?, ?> connection) {
     return isClosed(connection) ? CompletableFuture.completedFuture(null) : connection.closeAsync();
   }

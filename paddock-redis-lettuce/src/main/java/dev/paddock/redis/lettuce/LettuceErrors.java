@@ -9,7 +9,6 @@ import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.netty.channel.ConnectTimeoutException;
 
-/** Recognizes the exceptions of Lettuce and Netty. */
 enum LettuceErrors implements OpenFailures.ClientErrors {
   INSTANCE;
 

@@ -217,7 +217,7 @@ public final class LettuceRedis {
    * them. Each attempt may take half a command timeout longer. See {@link
    * dev.paddock.redis.RedisLeaseStore} for the guarantees.
    *
-   * @param uri as for {@link #connect(String)}; no nodes of a cluster
+   * @param uri as for {@link #connect(String)}; a cluster is not supported
    * @param replicas how many replicas have to acknowledge; at least 1
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if the URI is malformed (the message never contains
