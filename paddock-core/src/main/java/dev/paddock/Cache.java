@@ -65,9 +65,7 @@ public interface Cache<K, V> {
   /** Returns the settings of the cache, including the defaults in effect. */
   CacheConfiguration<K, V> configuration();
 
-  /**
-   * Returns the default options for calls to this cache, from which you derive per-call options.
-   */
+  /** Returns this cache's default call options, from which you derive options for one call. */
   CallOptions<K, V> options();
 
   /**

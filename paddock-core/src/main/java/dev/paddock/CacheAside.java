@@ -123,9 +123,9 @@ public interface CacheAside<K, V> {
    * plain {@code DEL} cannot stop them.
    *
    * <p>If Redis fails, this method throws, and Paddock deletes the key once Redis is back. The
-   * exception is a {@link StoreException}, or in Spring that of the template. That replay keeps the
-   * value of a later {@code put} of this cache-aside, but can remove what other code, such as a
-   * template, has written to the key since.
+   * exception is a {@link StoreException}, or in Spring the template's own. The repeated delete
+   * keeps the value of a later {@code put} of this cache-aside, but can remove what other code,
+   * such as a template, has written to the key since.
    *
    * <p>In Spring, a failed write is not replayed if the template routes by tenant, or if a session
    * or transaction has bound the thread to a Redis connection. Such a write first waits up to half
@@ -149,8 +149,8 @@ public interface CacheAside<K, V> {
    * client refuses {@code SCAN}, as Jedis does on a Cluster in Spring, it uses {@code KEYS}.
    *
    * <p>If Redis fails, this method throws, and some keys may remain. Paddock repeats the delete
-   * only with {@code returnWhenQueued}, because that also removes matching keys that other code has
-   * written since.
+   * only with {@code returnWhenQueued}, because a repeated delete also removes matching keys that
+   * other code has written since.
    *
    * @param pattern a Redis glob pattern, such as {@code user:*}. It passes through the key
    *     serializer, which must therefore write text

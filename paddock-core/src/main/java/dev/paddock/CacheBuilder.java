@@ -414,8 +414,8 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets how long a caller that has a stale value waits for a fresh one. After that it gets the
    * stale value, and the load continues in the background. It requires {@link #serveStaleFor} or
-   * {@link #failSafeFor}. Without this timeout, the former does not wait at all and the latter
-   * waits for the whole load.
+   * {@link #failSafeFor}. Without this timeout, callers do not wait at all with {@code
+   * serveStaleFor}, and wait for the whole load with {@code failSafeFor}.
    *
    * <p>With this timeout, loaders run on the executor, outside the caller's transaction and without
    * its thread-local state. See {@link #taskDecorator}.
@@ -483,9 +483,9 @@ public final class CacheBuilder<K, V> {
   /**
    * Sets how long this process keeps the values that it loads during a store outage, so that not
    * every call reaches the source. A cache keeps at most 10,000 such values, and none beyond its
-   * TTL. An invalidation in this process discards them. One from another process arrives only if
-   * Redis is merely out of memory, so {@linkplain CallOptions#alwaysFresh() always-fresh calls}
-   * never get them.
+   * TTL. An invalidation in this process discards them. Invalidations by other processes are
+   * missed, unless Redis is merely out of memory. The values can therefore be outdated, and
+   * {@linkplain CallOptions#alwaysFresh() always-fresh calls} never get them.
    *
    * @param duration 0 (keep none) to 1 day; 5 seconds by default
    */
@@ -732,9 +732,9 @@ public final class CacheBuilder<K, V> {
    * does. By default it does, and callers get the same object only if the codec can't copy the
    * value. Near cache hits are always shared.
    *
-   * @param on false to give all callers of a load the same object. True is stricter than the
-   *     default: a caller runs its own loader if the value can't be copied or its loader skipped
-   *     caching
+   * @param on false to give all callers of a load the same object. Passing true is stricter than
+   *     leaving the option unset: a waiter runs its own loader if the value can't be copied or was
+   *     marked with {@link LoadContext#skipCaching}
    */
   public CacheBuilder<K, V> copyValues(boolean on) {
     copyValues = setOnce("copyValues", copyValues, on);
@@ -743,9 +743,10 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets whether a loader's exception, or a value marked {@link LoadContext#skipCaching}, also goes
-   * to the callers waiting for that load. If not, waiters run their own loaders concurrently after
-   * a skipped value, which also removes any old one. After a failure one waiter retries for all,
-   * subject to {@link #coolDown}; after a second failure each runs its own loader.
+   * to the callers waiting for that load. With this option off, {@code skipCaching} also removes
+   * the key's old value, and the waiters run their own loaders concurrently. After a failure, one
+   * waiter retries for all, subject to {@link #coolDown}. If the retry fails too, each waiter runs
+   * its own loader.
    *
    * @param on true by default
    */

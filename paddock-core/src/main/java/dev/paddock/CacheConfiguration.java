@@ -206,7 +206,7 @@ public record CacheConfiguration<K, V>(
         false);
   }
 
-  /** Creates settings with the defaults for all options after {@code tagSkew}. */
+  /** Creates settings with {@code copyValues} off, and defaults for the other omitted options. */
   public CacheConfiguration(
       String name,
       Codec<V> codec,

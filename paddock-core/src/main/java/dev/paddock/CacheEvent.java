@@ -128,9 +128,9 @@ public sealed interface CacheEvent {
       implements CacheEvent {}
 
   /**
-   * Fill leases are too short: more than a tenth of the cache's last 50 expired during their load,
-   * or had a fixed duration and needed renewal. Raise {@link CacheBuilder#leaseFloor} or a fixed
-   * {@link CacheBuilder#leaseTime}. It is emitted at most once in ten minutes.
+   * Fill leases are too short: more than a tenth of the cache's last 50 leases expired during their
+   * load, or had a fixed duration and needed renewal. Raise {@link CacheBuilder#leaseFloor} or a
+   * fixed {@link CacheBuilder#leaseTime}. It is emitted at most once in ten minutes.
    *
    * @param key the key of the most recent lease
    * @param leaseTime the duration of that lease
@@ -165,11 +165,11 @@ public sealed interface CacheEvent {
   record ExtraLoad(String cache, String key, Cause cause) implements CacheEvent {
     /** Why a caller does not take the result of another load. */
     public enum Cause {
-      /** The other load is overdue, or may need something that the caller holds. */
+      /** The other load is overdue, or may be blocked by a resource that this caller holds. */
       HEDGED,
-      /** Recent loads of the key have failed or returned uncacheable results. */
+      /** The caller does not wait, for example because recent loads failed or were uncacheable. */
       BYPASSED,
-      /** Another client may have deleted the key during the other load, whose value is replaced. */
+      /** Another client may have deleted the key during the first load, so this load repeats it. */
       CONFIRMING
     }
   }
@@ -205,7 +205,7 @@ public sealed interface CacheEvent {
      * still be running.
      */
     ABANDONED,
-    /** The caller read the key again and found a value, so its method did not run. */
+    /** The caller read the key again and found a value, so its loader did not run. */
     AVOIDED
   }
 
@@ -293,23 +293,21 @@ public sealed interface CacheEvent {
   /**
    * An invalidation failed and was queued for replay, or merged with one already queued.
    *
-   * @param key the key in the store of the value or tag
+   * @param key the Redis key of the value or tag
    */
   record InvalidationQueued(String cache, String key) implements CacheEvent {}
 
   /**
    * The store confirmed a queued invalidation.
    *
-   * @param key the key in the store of the value or tag
+   * @param key the Redis key of the value or tag
    */
   record InvalidationReplayed(String cache, String key) implements CacheEvent {}
 
   /**
-   * A failed invalidation exceeded {@link CacheBuilder#maxQueuedInvalidations}.
-   *
-   * @param key the key in the store of the value or tag
-   * @param cleared true if a clear was queued instead; false if only this process avoids the old
-   *     value
+   * An invalidation failed when {@link CacheBuilder#maxQueuedInvalidations} were already queued.
+   * @param key the Redis key of the value or tag
+   * @param cleared true if a clear was queued instead; false if other processes may serve old data
    */
   record InvalidationOverflow(String cache, String key, boolean cleared) implements CacheEvent {}
 

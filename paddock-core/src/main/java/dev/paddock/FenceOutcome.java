@@ -5,9 +5,9 @@
 package dev.paddock;
 
 /**
- * The result of a write or claim that carries a {@linkplain Lease#fencingToken() fencing token}. A
- * resource accepts a token that is greater than the last one it accepted, or the same token from
- * the same lease.
+ * The result of a write or other operation that carries a {@linkplain Lease#fencingToken() fencing
+ * token}. A resource accepts a token that is greater than the last one it accepted, or the same
+ * token from the same lease.
  */
 public sealed interface FenceOutcome {
 

@@ -24,8 +24,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * {@code FencedRow} or {@code FenceTable} from {@code paddock-jdbc}.
  *
  * <p>If the new state depends on the old one, read it inside the {@link Write}, or call {@code
- * pass} with an empty one before you read. Otherwise a stale holder can write between your read and
- * your write, and its update is lost.
+ * pass} with an empty write before you read. Otherwise a stale holder can write between your read
+ * and your write, and its update is lost.
  *
  * <p>This class is thread-safe. Writes to one resource run one at a time, each on its calling
  * thread. The gate keeps a small entry for each resource and never removes it.

@@ -14,7 +14,6 @@ import java.time.Duration;
 public class FillTimeoutException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** The suggested delay before a retry. */
   private final Duration retryAfter;
 
   public FillTimeoutException(String message, Duration retryAfter) {

@@ -117,7 +117,7 @@ public final class HotKeys implements PaddockListener {
     return stats;
   }
 
-  /** Evicts a quarter of the keys, so that sorting is rare. */
+  /** Evicts the coldest quarter of the keys in one go, so that the keys rarely need sorting. */
   private void evictColdest() {
     counts.entrySet().stream()
         .map(

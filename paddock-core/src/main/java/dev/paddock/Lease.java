@@ -132,8 +132,8 @@ public interface Lease extends AutoCloseable {
   /**
    * Registers a callback that runs on the executor when the lease is lost. If the lease is about to
    * expire, the callback is triggered early by a tenth of the lease time, up to 100 ms, so that the
-   * work can stop in time. Work that ends within that margin still counts as released. A pause of
-   * this process or a jump of its wall clock can delay the callback, so it cannot replace a fencing
+   * work can stop in time. A release within that margin still counts as on time. A pause of this
+   * process or a jump of its wall clock can delay the callback, so it cannot replace a fencing
    * token.
    *
    * <p>The callback runs immediately if the lease is already lost, and is not triggered once the

@@ -62,7 +62,7 @@ public sealed interface LeaseEvent {
   }
 
   /**
-   * The holder released a lease. A small margin means that a slower call would lose its lock.
+   * The holder released a lease. A small margin means that the lease nearly expired first.
    *
    * @param token its fencing token
    * @param margin the validity that was left; zero or negative if the lease had expired

@@ -79,8 +79,8 @@ public final class LeaseLock implements AutoCloseable {
    * @param uri for example {@code redis://host:6379}, or a {@code redlock://}, {@code etcd://} or
    *     {@code zookeeper://} URI. Without a scheme, {@code host:6379} means {@code
    *     redis://host:6379}, and the port is required
-   * @throws IllegalArgumentException if the URI is malformed, or unless exactly one module on the
-   *     class path accepts it
+   * @throws IllegalArgumentException if the URI is malformed, or if it is accepted by no module on
+   *     the class path or by several
    * @throws StoreException if the store is unreachable, rejects the credentials or is unsuitable
    *     for locks
    */
@@ -118,7 +118,7 @@ public final class LeaseLock implements AutoCloseable {
    *     store's limits, or {@code renewFor} is shorter than the lease time
    * @throws StoreException if the store failed, timed out, or granted the lease too late for it to
    *     be valid, or if an earlier lease that is still being released may have blocked the only
-   *     attempt; a lease that it may have granted is released in the background
+   *     attempt; a lease that the store may have granted is released in the background
    * @throws PaddockInterruptedException if the thread was interrupted; a lease that the store may
    *     have granted is released in the background
    * @throws PaddockClosedException if this lock is closed before or during the call
@@ -129,8 +129,9 @@ public final class LeaseLock implements AutoCloseable {
 
   /**
    * Like {@link #tryAcquire}, but does not block. Cancelling the future, or completing it as {@code
-   * orTimeout} does, stops the wait. A lease that is granted anyway is released, without its
-   * minimum hold. Cancelling a derived stage, such as that of {@code thenApply}, has no effect.
+   * orTimeout} does, stops the wait. A lease that is granted anyway is released, regardless of
+   * {@code holdAtLeast}. Cancelling a derived stage, such as that of {@code thenApply}, has no
+   * effect.
    *
    * @return a future of the lease, which is empty if the lease was still taken after {@code
    *     waitTime}; the future fails with {@link StoreException} if the store failed
@@ -209,8 +210,8 @@ public final class LeaseLock implements AutoCloseable {
    * lease is lost.
    *
    * <p>Cancelling the returned future, or completing it as {@code orTimeout} does, stops the wait,
-   * and the work never starts. Once the work has started, that neither stops it nor releases the
-   * lease.
+   * and the work never starts. Once the work has started, cancelling neither stops it nor releases
+   * the lease.
    *
    * @param work starts the work; called on the executor
    * @return a future of the run, which fails if acquiring or the work fails

@@ -13,7 +13,6 @@ import java.time.Duration;
 public class LeaseTimeoutException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** How long the caller waited. */
   private final Duration waited;
 
   /** Creates an exception that records how long the caller waited. */

@@ -114,7 +114,7 @@ public interface LoadContext<K, V> {
    */
   void tags(String... tags);
 
-  /** Returns the value to its callers without storing it. */
+  /** Marks the loaded value as uncacheable, so that it is returned but not stored. */
   void skipCaching();
 
   /**
@@ -124,7 +124,7 @@ public interface LoadContext<K, V> {
   void markAbsent();
 
   /**
-   * Returns this load's {@link LoadLimit} permit early, because it no longer uses the source.
+   * Releases this load's {@link LoadLimit} permit early. Call it once the source has been read.
    * Idempotent and safe on any thread. Does nothing without a limit or in a bulk load.
    */
   default void releasePermit() {}

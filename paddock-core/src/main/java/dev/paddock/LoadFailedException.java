@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 public class LoadFailedException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** The remaining failure backoff. */
   private final Duration retryAfter;
 
   /**

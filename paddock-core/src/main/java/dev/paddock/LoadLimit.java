@@ -18,8 +18,9 @@ import java.util.concurrent.Executor;
  * outside the limit, whose own load needs a permit. If that lasts over a second and the queue does
  * not move, each process may run one extra nested load to break the deadlock.
  *
- * <p>If Redis loses the limit's state, it grants no permit until all processes have reported
- * theirs, for up to 1.5 seconds. After a restart or failover, the limit can be exceeded briefly.
+ * <p>If Redis loses the limit's state, it grants no permit until all processes have reported the
+ * permits they hold, for up to 1.5 seconds. After a restart or failover, the limit can be exceeded
+ * briefly.
  *
  * @param name 1 to 100 ASCII letters, digits, dots, colons, underscores or hyphens
  * @param permits 1 to 1,000,000; if loading processes disagree, the smallest number applies

@@ -7,7 +7,7 @@ package dev.paddock;
 /**
  * One process's view of a {@link LoadLimit}. See {@link Paddock#loadLimits()}.
  *
- * @param permits the size in effect for the fleet
+ * @param permits the number of permits in effect for the fleet
  * @param held the permits that this process holds, in use or not
  * @param running the permits that its loads are using
  * @param queued the number of its loads that are waiting for a permit

@@ -56,7 +56,7 @@ public sealed interface Otherwise<K, V> {
   /** Supplies a substitute for a value that is not available. */
   @FunctionalInterface
   interface Fallback<K, V> {
-    /** Returns the substitute for a key, which may be null. */
+    /** Returns a substitute value for the key, or null. */
     @Nullable V apply(K key);
   }
 

@@ -58,8 +58,8 @@ public final class Paddock implements AutoCloseable {
    *     for TLS, {@code redis://node1:6379,node2:6379} for a cluster, or {@code
    *     redis-sentinel://host1:26379,host2:26379/0#mymaster}. Without a scheme, {@code host:6379}
    *     means {@code redis://host:6379}, and the port is required
-   * @throws IllegalArgumentException if the URI is malformed, or unless exactly one module on the
-   *     class path accepts it
+   * @throws IllegalArgumentException if the URI is malformed, or if it is accepted by no module on
+   *     the class path or by several
    * @throws StoreException if the store is unreachable, rejects the credentials or is not supported
    */
   public static Paddock connect(String uri) {
@@ -142,7 +142,7 @@ public final class Paddock implements AutoCloseable {
     return engine.state(requireNonNull(cache, "cache"));
   }
 
-  /** Returns this process's view of each {@link LoadLimit}, by name. Never blocks. */
+  /** Returns this process's view of each {@link LoadLimit}, sorted by name. Never blocks. */
   public List<LoadLimitState> loadLimits() {
     return engine.loadLimits();
   }

@@ -10,15 +10,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Selects the service provider for a URI. */
 final class Providers {
   private Providers() {}
 
   /**
-   * Returns the provider that accepts a URI, or null if none does.
-   *
-   * @throws IllegalArgumentException if several accept it, because the class path's order is
-   *     arbitrary
+   * Returns the provider that accepts a URI, or null if none does. Throws if several accept it,
+   * because taking the first would depend on the arbitrary order of the class path.
    */
   static <P> @Nullable P findUnique(Iterable<P> providers, Predicate<P> accepts, String uri) {
     List<P> all = new ArrayList<>();

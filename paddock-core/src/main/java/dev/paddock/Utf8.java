@@ -29,7 +29,7 @@ final class Utf8 {
 
   static String decode(byte[] bytes) throws CharacterCodingException {
     String quick = new String(bytes, UTF_8);
-    // Decode again strictly on U+FFFD, which may be real text or stand for malformed bytes.
+    // U+FFFD may be real text or a substitute for malformed bytes. The strict decoder finds out.
     return quick.indexOf(REPLACEMENT) < 0
         ? quick
         : UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();

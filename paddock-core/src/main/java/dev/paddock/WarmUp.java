@@ -21,10 +21,7 @@ final class WarmUp {
 
   private WarmUp() {}
 
-  /**
-   * Starts the warm-up on separate threads, so that the application can close its {@link Paddock}
-   * at any time.
-   */
+  /** Starts the warm-up on threads of its own, so that closing a {@link Paddock} can't break it. */
   static void startOnce() {
     if (started.compareAndSet(false, true)) {
       Environment environment = SystemEnvironment.create();
@@ -40,13 +37,12 @@ final class WarmUp {
     }
   }
 
-  /** Runs the warm-up, and then closes the environment. */
   static void run(Environment environment, Paddock.Builder builder) {
     try (Paddock paddock =
         builder
             .environment(environment)
             .store((surroundings, options) -> new WarmUpStore(surroundings))
-            .commandTimeout(Duration.ofHours(1)) // A slow JVM must not log an outage.
+            .commandTimeout(Duration.ofHours(1)) // Avoids outage logs on a slow JVM.
             .closeOnShutdown(false)
             .build()) {
       Cache<String, String> cache =

@@ -24,10 +24,9 @@ public final class Deadlines {
   /** The number of queues, which must be a power of two. */
   private static final int QUEUE_COUNT = 16;
 
-  /** No deadline is extended by more than this many timeouts. */
   private static final int MAX_EXTRA_TIMEOUTS = 60;
 
-  /** A timer that fires later than this indicates that the JVM was paused or starved of CPU. */
+  /** A timer that is late by more than this means that the JVM was paused or starved of CPU. */
   private static final long JVM_PAUSE_THRESHOLD_NANOS = 50_000_000;
 
   private final Environment env;
@@ -54,7 +53,7 @@ public final class Deadlines {
     private long dueNanos;
     private volatile int done;
 
-    /** Called when the deadline passes or is expired early, unless {@link #finish} came first. */
+    /** Called on a timeout or by {@link Deadlines#expireAll}, unless {@link #finish} came first. */
     protected abstract void onExpired();
 
     /** Returns how long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
@@ -118,7 +117,9 @@ public final class Deadlines {
       }
     }
 
-    /** Schedules the next check, soon enough to notice a JVM pause that ends before a deadline. */
+    /**
+     * Schedules the next check. The delay is capped, because only late timers reveal JVM pauses.
+     */
     private void schedule(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;

@@ -39,7 +39,6 @@ public final class Events<E> {
             .toList());
   }
 
-  /** Returns whether there are listeners, so that callers can avoid creating unused events. */
   public boolean hasListeners() {
     return !listeners.isEmpty();
   }
@@ -50,7 +49,6 @@ public final class Events<E> {
     }
   }
 
-  /** Runs a listener's callback, and keeps its exceptions from reaching the caller. */
   public void runSafely(Object listener, Runnable callback) {
     try {
       callback.run();

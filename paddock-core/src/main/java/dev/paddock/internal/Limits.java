@@ -15,7 +15,6 @@ import java.util.Set;
 
 /** Limits and range checks for options. A failed check throws IllegalArgumentException. */
 public final class Limits {
-  /** The longest tag, in bytes of UTF-8. */
   public static final int MAX_TAG_BYTES = 255;
 
   /** The most tags that a loader, or a call, can give a value. */
@@ -29,12 +28,11 @@ public final class Limits {
 
   private Limits() {}
 
-  /** Returns the cap for adaptive leases when the cache sets no {@code leaseCap}. */
   public static Duration defaultLeaseCap(Duration maxWait, Duration floor) {
     if (maxWait.compareTo(floor) <= 0) {
       return MAX_DEFAULT_LEASE_CAP;
     }
-    // Use 2/5 of maxWait, so that a waiter outlasts a crashed loader's lease and the next load.
+    // Use 2/5 of maxWait, so that after a crash a waiter has time left for a second load.
     Duration cap = Collections.max(List.of(maxWait.multipliedBy(2).dividedBy(5), floor));
     return Collections.min(List.of(cap, MAX_DEFAULT_LEASE_CAP));
   }
@@ -81,7 +79,7 @@ public final class Limits {
     return checkBetween(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
   }
 
-  /** Encodes text as UTF-8. An error names the text by {@code what}, and omits its content. */
+  /** Encodes text as UTF-8. An error message shows the label {@code what}, never the text. */
   public static byte[] utf8(String what, String text) {
     try {
       return KeyFormats.utf8(text);
@@ -106,7 +104,6 @@ public final class Limits {
     return tag;
   }
 
-  /** Returns the existing tags followed by the new ones, without duplicates. */
   public static List<String> mergeTags(List<String> before, String... more) {
     Set<String> all = new LinkedHashSet<>(before);
     for (String tag : more) {

@@ -50,7 +50,6 @@ public final class LruMap<K, V> {
     }
   }
 
-  /** Returns a snapshot of the values. */
   public List<V> values() {
     lock.lock();
     try {

@@ -19,11 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Opens a store, retrying in the background until that succeeds. Thread-safe.
- *
- * @param <S> the type of the store, or of an object that wraps it
- */
+/** Opens a store or its wrapper, retrying in the background until that succeeds. Thread-safe. */
 public final class RetryingStoreOpener<S> {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -38,18 +34,12 @@ public final class RetryingStoreOpener<S> {
   private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
   private boolean closed; // guarded by lock
 
-  /**
-   * Creates an opener without connecting.
-   *
-   * @param discard closes a store that finishes opening after this opener has stopped
-   */
   public RetryingStoreOpener(Environment env, Supplier<S> open, Consumer<S> discard) {
     this.env = env;
     this.open = open;
     this.discard = discard;
   }
 
-  /** Opens the store on this thread, without retrying. */
   public void openNow() {
     opened = open.get();
   }
@@ -89,8 +79,8 @@ public final class RetryingStoreOpener<S> {
   }
 
   /**
-   * Opens the store in the background, and retries without logging. Use it for one of several
-   * servers, whose failure is already reported by the operations that need it.
+   * Opens the store in the background, and retries without logging. Use it when the store is one of
+   * several servers: the operations that need this server already report its failure.
    */
   public void openQuietly() {
     firstAttempt = new CompletableFuture<>();
@@ -145,7 +135,7 @@ public final class RetryingStoreOpener<S> {
     return new StoreException("the store can't be opened: " + cause, cause, false);
   }
 
-  /** Adds jitter to the delay, so that processes do not all retry at the same moment. */
+  /** Schedules a retry with jitter, so that processes do not all retry at the same moment. */
   private void scheduleRetry(Runnable attempt) {
     long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
     try {
@@ -238,19 +228,17 @@ public final class RetryingStoreOpener<S> {
     return opened;
   }
 
-  /** Returns the latest failure to open, or null if there was none. */
   public @Nullable RuntimeException failure() {
     return failure;
   }
 
-  /** Returns the exception for a call that arrives before the store is open. */
   public StoreException notOpenException() {
     RuntimeException last = requireNonNull(failure);
     return new StoreException(
         "the store has not been reached yet: " + last.getMessage(), last, false);
   }
 
-  /** Stops retrying. Returns the store if it is open, and the caller must then close it. */
+  /** Stops retrying. Returns the store for the caller to close, or null if it never opened. */
   public @Nullable S stopRetrying() {
     lock.lock();
     try {

@@ -10,14 +10,13 @@ import java.util.function.Consumer;
 
 /**
  * Runs tasks one at a time, without a lock or a dedicated thread. A thread that submits a task runs
- * it, unless another thread is already draining the queue.
+ * it, unless a task is already running. The new task is then queued for the running task's thread.
  */
 public final class Serial {
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger pending = new AtomicInteger();
   private final Consumer<Throwable> onFailure;
 
-  /** Creates an executor that reports a task's exception and then runs the next task. */
   public Serial(Consumer<Throwable> onFailure) {
     this.onFailure = onFailure;
   }

@@ -17,7 +17,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The JVM's real clocks, threads and randomness. No other class in core uses them directly. */
+/** The JVM's real clocks, timers, executor and randomness. */
 public final class SystemEnvironment implements Environment {
   private static final int MAX_WORKERS = 1024;
 
@@ -83,12 +83,12 @@ public final class SystemEnvironment implements Environment {
     return () -> cancel(future);
   }
 
-  /** Reports a task's failure, which would otherwise stay in a future that nobody reads. */
+  /** Runs a task and reports its failure, which the executor would hide in an unread future. */
   private void runTimer(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      // Ignore failures after close(), when a task can no longer submit more work.
+      // Ignore failures after close(), because any task that submits more work is then rejected.
       if (!timers.isShutdown()) {
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);

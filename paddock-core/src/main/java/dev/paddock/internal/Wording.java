@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Messages are written for plain Java. Their <em>terms</em> are the names of builder methods,
  * such as {@code maxWait}, and the constants of this class. A subclass gives a term another name,
- * such as a Spring property, or says that it does not apply. Keys must be added to a text
- * afterwards, because they could look like terms.
+ * such as a Spring property, or says that it does not apply. Add cache keys to a message only after
+ * rewording it, because a key could look like a term.
  */
 public class Wording {
   public static final String PERMITS = "the limit's permits";
@@ -67,12 +67,11 @@ public class Wording {
     return "Each process loads keys independently.";
   }
 
-  /** Returns whether the engine's keys are the Redis keys under which the values are stored. */
+  /** Returns whether messages may show keys. False if they are hashes instead of Redis keys. */
   public boolean hasRedisKeys() {
     return true;
   }
 
-  /** Replaces the builder's option names in a text with the names that the user configures. */
   public final String reword(String text) {
     return OPTION_NAME
         .matcher(text)

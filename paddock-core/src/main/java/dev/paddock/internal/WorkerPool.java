@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs tasks that may block on a bounded number of platform threads.
+ * Runs potentially blocking tasks, using a bounded number of platform threads.
  *
  * <p>Only one worker starts at a time, and it starts the next only if tasks are still queued. A
  * burst of short tasks therefore needs few threads, and a blocked task delays no other. If every

@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the early refreshes of one adopted cache, and reports their outcomes to the schedule. */
 final class AdoptedRefreshes implements Refreshes {
-  /** Requests the lease for a value that is due for a refresh. */
   interface RefreshRequester {
     Claim refresh(
         byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
@@ -51,7 +50,7 @@ final class AdoptedRefreshes implements Refreshes {
   private final SelfReadDetector selfReadDetector = new SelfReadDetector();
   private final RefreshRequester requester;
 
-  /** For each method, how many more hits inside transactions will trigger the warning. */
+  /** Per method, the hits left until we warn that it is only ever called inside transactions. */
   private final Map<Object, AtomicInteger> hitsUntilWarning = new ConcurrentHashMap<>();
 
   AdoptedRefreshes(

@@ -264,7 +264,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     return flights.releaseLeases();
   }
 
-  @SuppressWarnings("unchecked") // The key is never passed to user code.
+  @SuppressWarnings("unchecked") // The byte[] key is cast to K, but never reaches user code.
   private ClaimCall<K, V> newCall(
       byte[] key,
       CallOptions<K, V> terms,
@@ -282,7 +282,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private boolean admit(ClaimCall<K, V> call) {
-    // Register before reading bypass, so that a concurrent releaseWaiters() sees this call.
+    // Add the call before checking the bypass field, or a concurrent releaseWaiters() may miss it.
     pendingClaims.add(call);
     var unused =
         call.answer()
@@ -364,7 +364,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     return known == null ? 0 : known.queued();
   }
 
-  /** Replays the failed writes. The future completes after those and the running writes. */
+  /** Replays the failed writes. The future completes when replays and running writes have ended. */
   public CompletableFuture<?> drain() {
     OrderedWrites known = writes.get();
     return known == null ? completedFuture(true) : known.drain();

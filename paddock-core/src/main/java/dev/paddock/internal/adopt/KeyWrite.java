@@ -10,8 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest unconfirmed put or eviction of a key. Guarded by the lock of its {@link
- * UnconfirmedWrites}.
+ * An unconfirmed put or eviction of a key. Guarded by the lock of its {@link UnconfirmedWrites}.
  */
 final class KeyWrite {
   /** How local reads treat the key until the write is confirmed, from least to most strict. */
@@ -40,7 +39,7 @@ final class KeyWrite {
 
   /**
    * The digest of a failed put's value. The put may still have reached Redis, so its replay deletes
-   * the key only if it holds a different value.
+   * the key only if Redis holds a different value.
    */
   @Nullable String digest;
 

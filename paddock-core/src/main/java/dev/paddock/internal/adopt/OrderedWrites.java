@@ -34,11 +34,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends and replays the writes of one adopted cache. {@link UnconfirmedWrites} holds their state.
- *
- * <p>An eviction is one command if it can be sent immediately. Otherwise, and in a replay, it first
- * revokes the lease, so that every earlier load either has its fill refused or its value deleted.
- * Nobody waits for that step, which is where a stalled store holds it up. Only the second step can
- * remove a value: it is skipped if a put has begun since, and otherwise later writes wait for it.
+ * <p>An eviction is usually one command. It takes two steps if it cannot be sent immediately, is a
+ * replay, comes from the key's own loader, or goes through a custom cache writer. Step one revokes
+ * the lease, so that earlier loads can no longer store a value. Later writes do not wait for this
+ * step, which may hang on a stalled store. Step two deletes the value. The delete is skipped if a
+ * put has begun in the meantime. Once the delete is sent, later writes wait for it.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // UnconfirmedWrites records the failures.
 final class OrderedWrites implements Writes {
@@ -237,8 +237,8 @@ final class OrderedWrites implements Writes {
   }
 
   /**
-   * Records a clear, and a separate eviction for each key that needs its own ordering: a key whose
-   * put may reach Redis after the clear, and a key that a background clear's caller is loading.
+   * Records a clear, and a separate eviction for each key whose earlier put may reach Redis after
+   * the clear. A background clear also gets a separate eviction for each key its caller is loading.
    */
   private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
@@ -273,12 +273,12 @@ final class OrderedWrites implements Writes {
     List<GrantedLoad<?, ?>> own = revocations.callerLoadsOfKey(change);
     own.forEach(load -> load.fillAfter(write.attempt));
     CompletableFuture<?> revoked = revocations.revoke(change);
-    // Move a put off the store's I/O thread, because it may block while it connects.
+    // Send a put on the executor: it may block while connecting, which the I/O thread must not.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
-          // Send a put even if revoking the leases failed, as a fill does not overwrite the
-          // put's value. Only loads that the application stores itself can still do so.
+          // Send a put even if the revocation failed, unless the key's own loader makes the put.
+          // A fill never overwrites a put. Only a result that the application stores itself can.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             send(write, change.value(), command);
           } else {
@@ -309,9 +309,7 @@ final class OrderedWrites implements Writes {
             });
   }
 
-  /**
-   * Records a write's outcome. Returns true if it failed, but a replay or another write covers it.
-   */
+  /** Records an outcome. Returns true for a failure that a replay or another write will repair. */
   private boolean recordOutcome(
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
@@ -415,7 +413,6 @@ final class OrderedWrites implements Writes {
     return fence == null ? attempt : attempt.and(fence);
   }
 
-  /** Returns a write's attempt, after starting another if the last one failed. */
   private WriteAttempt retry(KeyWrite write, Deleter revoker) {
     if (unconfirmed.restart(write)) {
       startEviction(write, revoker, List.of());
@@ -487,7 +484,7 @@ final class OrderedWrites implements Writes {
     return unconfirmed.queue.size();
   }
 
-  /** Replays the queue now, and again after the running writes, since those may fail too. */
+  /** Replays the queue now, and again when the running writes have ended, as they may fail too. */
   CompletableFuture<?> drain() {
     return CompletableFuture.allOf(unconfirmed.queue.flush(), unconfirmed.whenAttemptsEnd())
         .thenCompose(ended -> unconfirmed.queue.flush());

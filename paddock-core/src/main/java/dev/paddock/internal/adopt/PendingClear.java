@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A clear or lease revocation of all keys that match a pattern, until Redis confirms it. Guarded by
- * the lock of its {@link UnconfirmedWrites}.
+ * An unconfirmed operation that deletes all keys matching a pattern, or only revokes their leases.
+ * Guarded by the lock of its {@link UnconfirmedWrites}.
  */
 final class PendingClear {
   private static final int FILTER_BITS = 22;
@@ -43,13 +43,13 @@ final class PendingClear {
 
   /**
    * The keys that the clear skips, because this process has written, deleted or revoked them since
-   * it began. The value is true if the key's leases are revoked too, and false for a put.
+   * the clear began. A key maps to true if its leases were revoked too, and to false after a put.
    */
   final Map<KeyRange, Boolean> exemptKeys = new HashMap<>();
 
   boolean hasLaterPut;
 
-  /** A filter of key hashes that narrows the clear; null if it covers all matching keys. */
+  /** A Bloom filter of the keys that the clear covers; null if it covers all matching keys. */
   @Nullable BitSet keyFilter;
 
   /** Completes with whether the latest attempt succeeded. */
@@ -86,7 +86,7 @@ final class PendingClear {
     return !attempt.isDone();
   }
 
-  /** Adds a key to a {@code DROPPED} clear. Adding a pattern makes it cover its whole range. */
+  /** Makes a {@code DROPPED} clear cover a key. Given a pattern, it covers its whole range. */
   void include(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {

@@ -18,10 +18,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a hit asks the store for an early refresh. An adopted value does not show its age,
- * so a process learns its expiry from its own fills and from the answers to such requests. The
- * store grants a refresh only for a value with that very expiry, so one that was just put or
- * refreshed is left alone, whatever its TTL. Thread-safe.
+ * Decides when a hit asks the store for an early refresh. Values in an adopted cache carry no
+ * timestamp, so a process learns their expiry from its own fills and from the store's replies. Each
+ * request names the expected expiry, and the store grants the refresh only if that matches. A value
+ * that was just put or refreshed is therefore left alone, whatever its TTL. Thread-safe.
  */
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
@@ -67,8 +67,9 @@ final class RefreshSchedule {
   }
 
   /**
-   * Counts a hit, and returns whether the key is due. With {@code earlyRefresh}, only hot keys can
-   * be due, because other keys rarely have waiters. With {@code earlyRefreshAt}, any key can.
+   * Counts a hit, and returns whether the key is due for a refresh. {@code earlyRefresh} applies
+   * only to hot keys, because other keys rarely have waiters. {@code earlyRefreshAt} applies to
+   * all.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost increment only delays a refresh.
   boolean onHit(KeyState key) {
@@ -108,7 +109,7 @@ final class RefreshSchedule {
     return Math.min(ttlNanos / 2, (long) (earlyRefreshFactor * (double) window));
   }
 
-  /** Schedules the next check from a value's remaining TTL, which is 0 if it never expires. */
+  /** Records a value's remaining TTL (0 if it never expires), and schedules the next check. */
   void recordRemainingTtl(KeyState key, long leftNanos, long ttlNanos) {
     if (ttlNanos > 0) {
       lastTtlNanos = ttlNanos;
@@ -137,7 +138,7 @@ final class RefreshSchedule {
    * Returns the range of remaining TTLs for which the store should grant a refresh, or null if none
    * is due. If the expiry is unknown, the range is empty, so the store only reports the TTL.
    *
-   * @param ttlNanos what a refresh would store the value with; 0 for no expiry
+   * @param ttlNanos the TTL that the refreshed value would get; 0 for no expiry
    */
   @Nullable StoredEntry refreshCondition(KeyState key, long ttlNanos) {
     if (ttlNanos == 0) {
@@ -155,8 +156,7 @@ final class RefreshSchedule {
       scheduleCheck(key, early);
       return null;
     }
-    // Allow for latency and clock drift. A newer value expires later, so it falls outside the
-    // range.
+    // Widen the range for latency and clock drift, but not enough to match a newer value's expiry.
     long slack = SECOND_NANOS + age / 1_000;
     return RawValues.withTimeLeft(
         NANOSECONDS.toMillis(Math.max(0, left - slack)),
@@ -196,7 +196,6 @@ final class RefreshSchedule {
     scheduleCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
   }
 
-  /** Resets a key whose expiry is no longer known, as after a miss. */
   void forget(KeyState key) {
     long now = env.nanoTime();
     key.hits = 0;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fixed-size table with the refresh state of this process's most frequently read keys. It holds
- * hashes, never keys. Races and collisions only cost or delay a request to the store.
+ * hashes, never keys. At worst, a race or hash collision causes an extra or late refresh request.
  */
 final class RefreshTable {
   static final int HOT_KEY_MIN_HITS = 8;
@@ -18,7 +18,6 @@ final class RefreshTable {
   private static final int SLOTS = 16_384;
   private static final int SLOTS_PER_SET = 4;
 
-  /** A value's remaining TTL, and the time at which this process observed it. */
   record KnownExpiry(long atNanos, long leftNanos) {
     boolean hasExpired(long nowNanos) {
       return nowNanos - atNanos >= leftNanos;
@@ -31,7 +30,9 @@ final class RefreshTable {
     /** The time from which a hit may request a refresh. */
     final AtomicLong nextCheckNanos;
 
-    /** Whether even a hot key must wait until its next check is due. */
+    /**
+     * Whether a check is scheduled. If not, a hot key need not wait for {@link #nextCheckNanos}.
+     */
     volatile boolean scheduled;
 
     /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
@@ -47,7 +48,7 @@ final class RefreshTable {
     /** The duration of this process's last load of the key after a miss; 0 if none. */
     volatile long missLoadNanos;
 
-    /** The expiry of a value whose refreshes are discarded; see {@link SelfReadDetector}. */
+    /** Until this expiry, unchanged refresh results are discarded; see {@link SelfReadDetector}. */
     volatile @Nullable KnownExpiry suspectedSelfRead;
 
     private KeyState(long hash, long nowNanos, long nextCheckNanos) {
@@ -70,9 +71,8 @@ final class RefreshTable {
   }
 
   /**
-   * Returns a key's state, creating it if needed. A new key evicts the least read of the keys in
-   * the slots that it may use.
-   *
+   * Returns a key's state, creating it if needed. Each key hashes to a set of four slots. If they
+   * are all taken, a new key replaces the key with the lowest {@link #retentionRank}.
    * @param firstCheckNanos the delay before a new key's first refresh check
    */
   KeyState getOrCreate(byte[] key, long nowNanos, long firstCheckNanos) {
@@ -96,7 +96,7 @@ final class RefreshTable {
     return added;
   }
 
-  /** Ranks a key for retention. A key that is long overdue is no longer read, and ranks lowest. */
+  /** Ranks a key by its hits. A key whose check is long overdue is no longer read, so it gets 0. */
   private static int retentionRank(KeyState key, long nowNanos) {
     if (key.refreshing) {
       return HOT_KEY_MIN_HITS + 1;

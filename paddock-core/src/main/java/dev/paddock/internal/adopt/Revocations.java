@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps loads that overlap a write from storing their values or serving later callers. It revokes
  * their leases in the store, and <em>detaches</em> them, so that no more local callers join. A load
- * that makes the write itself is exempt. A key can have two leases, and both are revoked; see
- * {@link KeyRange#toggleSignalPrefix}.
+ * that makes the write itself is exempt. Leases are revoked both on the value's key and on its
+ * {@linkplain KeyRange#SIGNAL_PREFIX signal key}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks handle the failures.
 final class Revocations {
@@ -96,7 +96,7 @@ final class Revocations {
     }
   }
 
-  /** Revokes leases. All batches are sent together, as a delay lets outdated values be stored. */
+  /** Revokes leases. Batches run concurrently, so that loads have less time to store old values. */
   Pending revokeRanges(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     ranges.forEach(this::detachInProcess);
     List<CompletableFuture<?>> commands = new ArrayList<>();
@@ -127,7 +127,7 @@ final class Revocations {
     return new WriteAttempt.Series(cache.engine(), commands);
   }
 
-  /** Makes readers of these keys wait for their revocation. Returns the task that sends it. */
+  /** Registers a revocation for readers of these keys to await. Returns the task that sends it. */
   private Runnable register(
       List<KeyRange> keys, Deleter deleter, List<Grant> own, CompletableFuture<Boolean> done) {
     WriteAttempt attempt = new WriteAttempt(cache.engine(), done);
@@ -175,7 +175,6 @@ final class Revocations {
                 commands.stream().map(WriteAttempt::call).toArray(CompletableFuture[]::new)));
   }
 
-  /** Returns whether a single command can delete both the leases and the value. */
   boolean canEvictInOneCommand(Change change) {
     return change.deleter().isDirect() && callerLoadsOfKey(change).isEmpty();
   }
@@ -220,7 +219,7 @@ final class Revocations {
         () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
-  /** Returns the caller's running loads, except those whose key another local write changed. */
+  /** Returns the caller's running loads, except those outdated by another write in this process. */
   private Stream<GrantedLoad<?, ?>> ownLoads(List<Grant> grants) {
     return grants.stream()
         .<GrantedLoad<?, ?>>map(grant -> (GrantedLoad<?, ?>) grant)
@@ -231,7 +230,7 @@ final class Revocations {
     return ownLoads(grants).filter(load -> load.key().equals(key));
   }
 
-  /** Returns the loads of the changed key whose own loader is making this change. */
+  /** Returns the loads of the changed key that the writing caller is itself running. */
   List<GrantedLoad<?, ?>> callerLoadsOfKey(Change change) {
     return change.ownGrants().isEmpty()
         ? List.of()

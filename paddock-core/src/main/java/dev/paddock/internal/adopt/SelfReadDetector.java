@@ -16,7 +16,7 @@ import dev.paddock.internal.load.LoadTimes;
  * result would keep the value alive forever. Thread-safe; a race only skews a measurement.
  */
 final class SelfReadDetector {
-  /** A refresh is suspect if it is faster than a load after a miss by more than this factor. */
+  /** A refresh is suspect if loading after a miss takes more than this many times as long. */
   private static final int SUSPICIOUS_SPEEDUP = 4;
 
   /** The round trips allowed for a cache read: one, plus a margin for decoding and noise. */
@@ -27,7 +27,6 @@ final class SelfReadDetector {
   private final LoadTimes missLoadTimes = new LoadTimes();
   private volatile long lastRoundTripNanos = Long.MAX_VALUE;
 
-  /** The longest that a read of the cache is expected to take. */
   private volatile long readNanos;
 
   void onMiss(KeyState key, long loadNanos) {
@@ -36,16 +35,16 @@ final class SelfReadDetector {
     key.suspectedSelfRead = null;
   }
 
-  /** Estimates the read time from the faster of the last two round trips, to ignore one pause. */
+  /** Estimates the read time from the faster of the last two round trips, to ignore an outlier. */
   void onRoundTrip(long nanos) {
     readNanos = READ_ROUND_TRIPS * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
     lastRoundTripNanos = nanos;
   }
 
   /**
-   * Returns whether a refresh with unchanged bytes seems to have read the cache. That verdict lasts
-   * until the value expires, because otherwise a later refresh would eventually be slow by chance,
-   * and be stored.
+   * Returns whether a refresh with an unchanged result seems to have read it from the cache. Once
+   * true, the answer stays true until the value expires. If each refresh were judged separately,
+   * one would eventually be slow by chance, and would store the old value again.
    */
   boolean isSelfRead(KeyState key, long loadNanos, long nowNanos) {
     KnownExpiry suspectedSelfRead = key.suspectedSelfRead;
@@ -58,8 +57,8 @@ final class SelfReadDetector {
   }
 
   private boolean isSuspiciouslyFast(KeyState key, long loadNanos) {
-    // Ignore the key's own load time if it was as short as a read: that load may have read the
-    // cache too.
+    // Compare with the key's last load after a miss. If that load was as fast as a read, it may
+    // have read the cache too, so use the cache's usual load time instead.
     long missNanos =
         key.missLoadNanos > readNanos
             ? key.missLoadNanos

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * and the replay queue. It sends no commands. It holds only writes that are running, queued, or
  * dropped from the queue. Thread-safe.
  */
-@SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
+@SuppressWarnings("deprecation") // ReplayQueue is deprecated only as public API.
 final class UnconfirmedWrites {
   private static final int MAX_CLEARS = 1_000;
   private static final int MAX_EXEMPT_KEYS = 100_000;
@@ -45,7 +45,7 @@ final class UnconfirmedWrites {
     /** Send the command, and call {@link #onCommandEnded} when it has succeeded or failed. */
     record Send() implements SendDecision {}
 
-    /** Ask again when another command on the key has ended. */
+    /** Call {@link #decideSend} again when the running commands on the key have ended. */
     record Wait(CompletableFuture<?> busy) implements SendDecision {}
 
     /** Send nothing, because a later write has superseded this one. */
@@ -61,7 +61,7 @@ final class UnconfirmedWrites {
   private final Map<KeyRange, KeyWrite> keys = new ConcurrentHashMap<>();
   private final List<PendingClear> clears = new CopyOnWriteArrayList<>();
 
-  /** The background command that is changing each key's value. */
+  /** For each key, a future that completes when its running background put or delete ends. */
   private final Map<KeyRange, CompletableFuture<Boolean>> commandsInFlight = new HashMap<>();
 
   private long sequence;
@@ -70,7 +70,7 @@ final class UnconfirmedWrites {
     this.cache = cache;
     this.replay = replay;
     this.capacity = cache.config().maxQueuedInvalidations();
-    // Retry clears and key evictions separately, because a server may refuse only one kind.
+    // Retry clears and key evictions separately, as a server may refuse one and accept the other.
     this.queue =
         new ReplayQueue<>(
             cache.engine().env(),
@@ -110,7 +110,7 @@ final class UnconfirmedWrites {
                     .toArray(CompletableFuture[]::new)));
   }
 
-  /** Returns the background and failed writes, except those through a custom writer. */
+  /** Returns the background and failed writes, except those that use a custom cache writer. */
   List<KeyWrite> unconfirmedKeys() {
     return withLock(
         () ->
@@ -119,7 +119,7 @@ final class UnconfirmedWrites {
                 .toList());
   }
 
-  /** Returns the background and queued clears, except those through a custom writer. */
+  /** Returns the background and queued clears, except those that use a custom cache writer. */
   List<PendingClear> unconfirmedClears() {
     return withLock(
         () ->
@@ -176,7 +176,9 @@ final class UnconfirmedWrites {
     }
   }
 
-  /** Records and returns an eviction if a pending clear covers the key and no write followed it. */
+  /**
+   * Registers an eviction for the caller to send, if a pending clear still has to delete the key.
+   */
   @Nullable KeyWrite evictIfCleared(KeyRange key) {
     return withLock(
         () -> {
@@ -218,7 +220,6 @@ final class UnconfirmedWrites {
     return keys.get(key);
   }
 
-  /** Begins a new attempt. Returns false if the write has not failed or is being retried. */
   boolean restart(KeyWrite write) {
     return withLock(
         () -> {
@@ -232,8 +233,9 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Decides whether a write may be sent now. A later eviction does not supersede an earlier one
-   * that is ready, or a steady stream of evictions would never delete the key.
+   * Decides whether a write may be sent now. An eviction that is ready is sent even if a newer
+   * eviction has begun. If it were skipped, a steady stream of evictions would never delete the
+   * key.
    */
   SendDecision decideSend(KeyWrite write) {
     return withLock(
@@ -308,7 +310,7 @@ final class UnconfirmedWrites {
         });
   }
 
-  /** Starts tracking a clear. Beyond {@link #MAX_CLEARS}, it runs untracked, as in plain Spring. */
+  /** Creates a clear, and tracks it unless {@link #MAX_CLEARS} clears are already tracked. */
   PendingClear add(KeyRange range, Deleter deleter, State state) {
     return withLock(
         () -> {
@@ -357,7 +359,6 @@ final class UnconfirmedWrites {
     return withLock(() -> latestClear(range, State.QUEUED));
   }
 
-  /** Starts another attempt at a queued clear. Returns false if one is running. */
   boolean restart(PendingClear clear) {
     return withLock(
         () -> {
@@ -377,7 +378,7 @@ final class UnconfirmedWrites {
     return found;
   }
 
-  /** Begins a batch, and returns its keys that have not been written since the clear began. */
+  /** Begins a batch of deletes. Returns the scanned keys that the clear may still delete. */
   List<KeyRange> beginBatch(PendingClear clear, List<KeyRange> found) {
     return withLock(
         () -> {
@@ -390,7 +391,7 @@ final class UnconfirmedWrites {
         });
   }
 
-  /** Begins a clear that cannot skip keys. Returns false if it would delete a later put. */
+  /** Begins a clear that cannot skip keys. Drops it and returns false if a put has followed it. */
   boolean beginUnfilteredClear(PendingClear clear) {
     return withLock(
         () -> {
@@ -503,8 +504,9 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Handles a full replay queue by queuing a clear of the whole cache. If that might delete other
-   * data, this process treats the keys as misses instead. Returns whether a clear was queued.
+   * Handles a full replay queue by queuing a clear of the whole cache. If the clear might delete
+   * data outside this cache or cannot be queued, this process treats the failed write's keys as
+   * misses instead. Returns whether a clear was queued.
    */
   boolean handleFullQueue(
       KeyRange range, Deleter deleter, Deleter.@Nullable Scope scope, Runnable forget) {
