@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * A write or lease revocation in progress. A caller waits for it until half the command timeout has
- * passed since it began, or for 50 ms if that is longer.
+ * passed since it began, but allows it at least another 50 ms.
  *
  * @param outcome completes with false if the command fails
  * @param trustedOnTimeout whether a reader whose wait times out may trust the stored value
@@ -30,7 +30,6 @@ record WriteAttempt(
     this(engine, outcome, engine.env().nanoTime(), true);
   }
 
-  /** Starts a command, turning what it throws into a failed future. */
   static CompletableFuture<?> call(Supplier<CompletionStage<?>> command) {
     try {
       return command.get().toCompletableFuture();

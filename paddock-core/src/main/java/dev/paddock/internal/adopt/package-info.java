@@ -11,8 +11,8 @@
  *   <li>{@code OrderedWrites} sends and replays writes, {@code UnconfirmedWrites} tracks the
  *       unconfirmed ones, and {@code Revocations} revokes leases.
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
- *       AdoptedRefreshes} runs the refreshes. {@code SelfReadDetector} recognizes one that has read
- *       the cache.
+ *       AdoptedRefreshes} runs the refreshes. {@code SelfReadDetector} detects a refresh that read
+ *       its result from the cache.
  * </ul>
  *
  * <p>A caller whose own read has failed shares a load only with other such callers. In an ordinary

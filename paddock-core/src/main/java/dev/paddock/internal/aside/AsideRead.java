@@ -25,16 +25,17 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs one {@code get}: a read with the application's client, and a {@link ClaimLoop} on a miss.
- */
+/** Runs one {@code get}: reads the key, and runs a {@link ClaimLoop} to load or refresh it. */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class AsideRead<V, E extends Exception> {
   private final AsideKey<V> key;
   private final Coordinator coordinator;
   private final ValueLoader<? extends V, E> loader;
 
-  /** Whether the first read was a miss, not an error, after which plain code stores nothing. */
+  /**
+   * Whether the first read was a real miss rather than an error. After an error, the loaded value
+   * is not written, because hand-written code would not write it either.
+   */
   private boolean missed;
 
   AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {
@@ -201,7 +202,7 @@ final class AsideRead<V, E extends Exception> {
     }
     Fill outcome = fill.get();
     if (missed && key.earlierRedisFailure() == null && outcome == Fill.UNPROTECTED) {
-      // Write with the application's client: Paddock's commands fail, perhaps because of an ACL.
+      // The load got no lease, perhaps because of an ACL, so write with the application's client.
       result.writeIfAbsent();
     } else if (missed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
       key.runIgnoringOutage(key::checkType);

@@ -26,7 +26,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
         }
       };
 
-  /** Serializes the value, or returns null if that fails. Only some failures are logged. */
+  /** Serializes the value, or returns null on failure. Logs failures 1, 10, 100 and so on. */
   byte @Nullable [] bytes() {
     try {
       return key.encode(value);
@@ -51,12 +51,10 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     writeIfSerializable(this::set);
   }
 
-  /** Overwrites the key, and returns whether the value was written. */
   boolean replace() {
     return writeUnlessUnavailable(this::set);
   }
 
-  /** Writes the value unless the key has one, and returns whether it was written. */
   boolean writeIfAbsent() {
     return writeUnlessUnavailable(() -> key.writeIfAbsent(value, timeToLive));
   }

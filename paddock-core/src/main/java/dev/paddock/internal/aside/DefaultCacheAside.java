@@ -15,10 +15,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements {@link CacheAside} for all Redis clients. It checks the arguments, and delegates each
- * call to a read or write operation.
- */
+/** Implements {@link CacheAside} for all Redis clients. */
 public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
 

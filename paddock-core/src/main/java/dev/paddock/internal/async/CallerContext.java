@@ -26,7 +26,6 @@ public final class CallerContext {
     this.decorated = decorated;
   }
 
-  /** Captures the current thread's context. Call it on the caller's thread. */
   public static CallerContext capture(@Nullable UnaryOperator<Runnable> decorator) {
     return decorator == null
         ? NONE

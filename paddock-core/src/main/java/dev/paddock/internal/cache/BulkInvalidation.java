@@ -28,8 +28,6 @@ final class BulkInvalidation {
 
   /**
    * Prepares the invalidation of distinct keys.
-   *
-   * @param chunkSize the number of keys in a chunk
    * @param invalidateKey invalidates one key, and completes on the executor
    */
   BulkInvalidation(

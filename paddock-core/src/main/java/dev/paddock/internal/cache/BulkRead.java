@@ -128,7 +128,7 @@ final class BulkRead<K, V> {
             : null;
   }
 
-  /** Starts the first chunk. Chunks are serialized, so that quick ones do not recurse. */
+  /** Starts the first chunk. {@link #serial} prevents recursion if chunks finish immediately. */
   void begin() {
     int chunk = Math.min(distinctKeys.size(), cache.config().maxBulkSize());
     if (blocks() || engine.admit(cache.config().name(), done, chunk)) {
@@ -139,7 +139,8 @@ final class BulkRead<K, V> {
   private void beginChunk() {
     int from = startedKeys;
     int to = Math.min(distinctKeys.size(), from + cache.config().maxBulkSize());
-    // Pause before reading callerLeft, or the pause could undo a concurrent leave().
+    // Pause before reading callerLeft. A caller that leaves resumes the background load, and a
+    // later pause would undo that.
     background.pause();
     if (callerLeft || from == to) {
       background.resume();

@@ -248,7 +248,6 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return read.resultFuture(result -> result);
   }
 
-  /** Validates the arguments and creates a bulk read. Returns null if there are no keys. */
   private @Nullable BulkRead<K, V> bulkRead(
       Collection<? extends K> keys,
       BulkLoader<K, V> loader,

@@ -90,7 +90,7 @@ public final class Engine {
    * Creates a cache.
    *
    * @param requiresCopies whether a waiter runs its own loader if a value cannot be copied
-   * @throws IllegalStateException if there is one of that name
+   * @throws IllegalStateException if a cache with that name already exists
    * @throws PaddockClosedException if the engine is closed
    */
   public <K, V> Cache<K, V> openCache(
@@ -176,7 +176,7 @@ public final class Engine {
     return List.copyOf(caches.values());
   }
 
-  /** Returns a non-atomic snapshot, with the loads of the named cache, or of all if null. */
+  /** Returns a non-atomic snapshot. If a cache name is given, only that cache's loads count. */
   public PaddockState state(@Nullable String only) {
 
     int all = 0;
@@ -256,7 +256,6 @@ public final class Engine {
     }
   }
 
-  /** Schedules the timeout for closing. Returns null if the scheduler has already shut down. */
   private Environment.@Nullable Timer scheduleCloseTimeout(
       CompletableFuture<@Nullable Void> limit) {
     try {

@@ -34,7 +34,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends an invalidation through its cache if this process has built it, else to the store. */
+/**
+ * Sends an invalidation through its cache. If this process has not built that cache, sends it
+ * directly to the store.
+ */
 final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   private final EngineContext engine;
   private final FillStore store;
@@ -202,8 +205,8 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   }
 
   /**
-   * Sends a command without the gateway. The gateway would record a failure as a cache's problem,
-   * and nothing clears that if this process has not built the cache.
+   * Sends a command directly to the store. {@code Gateway} would record a failure as a problem of
+   * the cache, and that problem would never be cleared if this process has not built the cache.
    */
   private <T> CompletableFuture<T> call(StoreKey key, Supplier<CompletionStage<T>> command) {
     CompletableFuture<T> result = new CompletableFuture<>();

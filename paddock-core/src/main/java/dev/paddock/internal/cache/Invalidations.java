@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Invalidations {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /** An invalidation that the store has not confirmed. Callers get {@link #describe} instead. */
+  /** An unconfirmed invalidation. {@link #describe} creates the exception that callers see. */
   static final class Failure extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -141,8 +141,8 @@ final class Invalidations {
             then.accept(error);
             return;
           }
-          // Update the near cache only now, because it needs the invalidation timestamp in the
-          // reply.
+          // Drop local copies only after Barriers has the new timestamp. Otherwise a read could put
+          // the old value back into the near cache.
           cache.local().raised(label, millis);
           cache.events().tagInvalidated(request.key(), tag);
           Runnable settled =
@@ -199,7 +199,8 @@ final class Invalidations {
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
-      // Check for an empty queue, as a concurrent read may already have replayed the invalidation.
+      // A concurrent read may already have replayed the invalidation. Report it if that has emptied
+      // the queue.
       onConfirmed(() -> {});
     }
     // Return false while closing, because the queue may never be replayed.

@@ -81,7 +81,6 @@ final class ReadCoalescer<K, V> {
       return oldest;
     }
 
-    /** Closes this stack if it is empty, and returns whether it did. */
     boolean end() {
       return newest.compareAndSet(null, ENDED);
     }
@@ -128,7 +127,8 @@ final class ReadCoalescer<K, V> {
   private void send(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
-    // Block only on the calling thread, as an I/O thread sends a GET that had to await a replay.
+    // Remember the caller's thread, because only that thread may block. If the GET has to wait for
+    // an invalidation to be replayed, an I/O thread sends it instead.
     Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.callIfAvailable(
         cache,
@@ -148,7 +148,7 @@ final class ReadCoalescer<K, V> {
             onMissing.accept(calls);
             return;
           }
-          // After a timeout, the queued calls fail too instead of waiting out another one.
+          // After a timeout, fail the queued calls too, to spare them a second timeout.
           Call<K, V> more = error != null && gateway.isOverdue(sentNanos) ? slot.take() : null;
           // Send the next GET first, so that the queued calls do not wait for these answers.
           sendNext(slot, key);
@@ -183,8 +183,8 @@ final class ReadCoalescer<K, V> {
   }
 
   /**
-   * Adds the queued calls that have a loader to those that missed, which saves a GET. An outdated
-   * miss is harmless to them, because their request for the lease reads the key again.
+   * Treats the queued calls that have a loader as misses too, which saves a GET. That is safe even
+   * if a value has been stored meanwhile, because their lease request reads the key again.
    */
   private void addQueuedLoaders(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
     Call<K, V> next = slot.take();

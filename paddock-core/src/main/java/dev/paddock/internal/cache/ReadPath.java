@@ -57,7 +57,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     this.flights = new FlightTable<>(cache, gate, this);
   }
 
-  /** Returns the near cache's entry, or null if it has none or the options rule it out. */
+  /** Returns the near cache's entry, or null if there is none or this call must not use it. */
   @Nullable Lookup<V> nearValue(K key, CallOptions<K, V> options) {
     NearCache<K, V> from = near;
     if (from == null
@@ -77,7 +77,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return found;
   }
 
-  /** Answers a call from the near cache; false if that has no answer. */
   private boolean tryNearCache(Call<K, V> call) {
     NearCache<K, V> from = near;
     if (from == null) {
@@ -315,7 +314,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().subscribeToChanges();
-    // Reuse a tag check only for the same entry object, as a new copy may enter the near cache.
+    // Skip the full tag check only if this very object has passed it. An entry that was read again
+    // needs a new check, because it may be put into the near cache.
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {

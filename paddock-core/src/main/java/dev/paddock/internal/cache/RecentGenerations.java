@@ -39,7 +39,7 @@ final class RecentGenerations {
     private final Set<Long> seen = new HashSet<>();
     private long current;
 
-    /** Records a generation. If an earlier one reappears, a proxy is hiding several servers. */
+    /** Records a generation. If an old one reappears, this shard is a proxy for several servers. */
     Generation observe(Generation generation) {
       lock.lock();
       try {
@@ -81,7 +81,7 @@ final class RecentGenerations {
 
   private static CompletableFuture<Generation> share(
       Shard shard, Reading latest, Supplier<CompletableFuture<Generation>> read) {
-    // Read again if the shared read fails, because an ACL may deny only that read's key.
+    // If the shared read fails, read with this caller's key: an ACL may deny only the other key.
     return latest
         .reply
         .handle((generation, error) -> error == null && !shard.needsReadPerKey)

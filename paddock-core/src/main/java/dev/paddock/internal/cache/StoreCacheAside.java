@@ -139,7 +139,7 @@ public final class StoreCacheAside<V> implements Deleter {
     return done;
   }
 
-  /** Deletes one page and starts the next. A chain of futures would grow with the database. */
+  /** Deletes a SCAN page and starts the next. Pages share one future, to keep memory bounded. */
   private void scanAndDelete(
       StoreKey pattern,
       boolean leased,

@@ -32,8 +32,8 @@ final class WriteOrder {
   }
 
   /**
-   * A queued write. Of consecutive puts, invalidations or expirations, only the last is sent, and
-   * all get its result.
+   * A queued write. If consecutive writes are of the same kind (put, invalidate or expire), only
+   * the last is sent, and all of them get its result.
    */
   record Write(Kind kind, CompletableFuture<@Nullable Void> result, Sender sender) {
     void send(boolean outage, Consumer<Boolean> done) {
@@ -49,8 +49,8 @@ final class WriteOrder {
     /**
      * Sends the write.
      *
-     * @param outage whether the store failed the write before this one; the write must then not
-     *     store a value, because it is no longer ordered
+     * @param outage whether an earlier write failed or the engine is closing. The remaining writes
+     *     are then sent in no particular order, so they must not store a value
      * @param done receives whether the store answered
      */
     void send(boolean outage, Consumer<Boolean> done);
@@ -92,8 +92,8 @@ final class WriteOrder {
   }
 
   /**
-   * Runs an action after the key's pending writes, if it has any. Consecutive calls share the first
-   * one's action, which keeps the queue bounded.
+   * Queues an action behind the key's pending writes. Does nothing if the key has none, or if the
+   * queue already ends with an action, which keeps the queue bounded.
    */
   void afterPending(StoreKey key, Runnable action) {
     Sender run =

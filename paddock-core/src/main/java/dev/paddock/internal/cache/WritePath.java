@@ -94,7 +94,7 @@ final class WritePath {
   /**
    * Starts a write unless the engine is closed or overloaded, and returns the caller's future.
    *
-   * @param queue queues the invalidation of a write that is rejected as overload
+   * @param queue queues an invalidation instead, if the engine is too busy for the write
    */
   private CompletableFuture<@Nullable Void> start(
       String verb,
@@ -122,8 +122,8 @@ final class WritePath {
   }
 
   /**
-   * Queues an invalidation for a write that was rejected as overload. Its replay could overtake the
-   * key's pending puts, so a second invalidation is queued after them.
+   * Queues an invalidation in place of a write that the overloaded engine rejected. It could be
+   * replayed before the key's pending puts are sent, so a second one is queued after those puts.
    */
   private void queueRejected(StoreKey key, boolean hard) {
     order.afterPending(key, () -> invalidations.queueKey(key, true));
@@ -197,13 +197,13 @@ final class WritePath {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException closed) {
-      // The put reports that the cache is closed.
+      // Continue: the put itself will report that the cache is closed.
     } finally {
       pending.remove(id);
     }
   }
 
-  /** Replays the key's queued invalidation before a put, so that it can't delete the new value. */
+  /** Replays the key's queued invalidation first, as a later replay would undo the put. */
   private void afterReplay(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
     var queued = cache.policy().pending();
     queued.replayKey(
@@ -347,7 +347,8 @@ final class WritePath {
   private WriteOrder.Write invalidationWrite(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detach(key);
-    // Keep the raw result apart from done, because merged writes may differ in acceptQueued.
+    // Use a separate future for the store's result. WriteOrder shares that result among merged
+    // writes, and each of them applies its own acceptQueued setting.
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     var unused =
         result.whenComplete(
@@ -374,7 +375,6 @@ final class WritePath {
                 }));
   }
 
-  /** Invalidates a tag, or the whole cache if {@code tag} is null. */
   CompletableFuture<@Nullable Void> invalidateTagOrAll(
       Barriers barriers, String label, @Nullable String tag) {
     return invalidateTagOrAll(barriers, label, tag, returnWhenQueued);

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * therefore conclusive once the value is stored or its lease is granted: any change that it does
  * not see will still remove the value or revoke the lease.
  *
- * <p>If the log is refused, or does not answer although a key's shard does, it is bypassed until it
- * answers again: records succeed and checks pass. In an outage of the key's shard, both fail.
+ * <p>The log is bypassed while Redis denies access to it, or while its shard is down but the key's
+ * shard is up. Recording then succeeds and checks pass. If both shards are down, both fail.
  *
  * <p>No method blocks. Futures complete on a thread of the store.
  */
@@ -30,7 +30,6 @@ public interface ChangeLog {
 
   String KEY = "pdk:outbox:changes";
 
-  /** Implemented by the engine's invalidator. */
   interface Source {
     ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal);
   }
@@ -38,7 +37,7 @@ public interface ChangeLog {
   /**
    * Returns a new client of the log, which holds nothing that has to be closed.
    *
-   * @param hiddenShards whether the store may have shards that it cannot tell apart
+   * @param hiddenShards whether Redis may be sharded although the store cannot map keys to shards
    * @param isRefusal whether a failure means that this client may not use the log
    */
   static ChangeLog open(Paddock paddock, boolean hiddenShards, Predicate<Throwable> isRefusal) {

@@ -27,13 +27,13 @@ public interface Circuit {
 
   void recordReply();
 
-  /** Reports a failure other than a timeout, which does not open the circuit breaker. */
+  /** Reports a failure other than a timeout. Such failures do not open the circuit breaker. */
   void recordFailure(Throwable failure);
 
   /**
    * Reports a timeout of the application's client.
    *
-   * @param probe asks for a small reply, and completes with false if it times out too; may block
+   * @param probe sends a cheap command, and completes with false if that times out too; may block
    */
   void recordTimeout(Throwable failure, Supplier<CompletableFuture<Boolean>> probe);
 }

@@ -70,7 +70,7 @@ public interface Claim {
 
   /**
    * Blocks until a claim's answer is complete, and returns it. An interrupt withdraws the claim,
-   * and the thread keeps its flag.
+   * and the thread keeps its interrupt flag.
    */
   static CompletableFuture<Answer> await(CompletableFuture<Answer> answer) {
     try {

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
  * @param loadsWithoutWaiting whether it loads beside any other load of the key instead of waiting
  *     for it
- * @param holdsLock whether it may hold a lock that a load is waiting for. It is asked on any
- *     thread, and only when a load is overdue
+ * @param holdsLock whether it may hold a lock that a load is waiting for. The engine may call it on
+ *     any thread
  * @param mayWrite whether its transaction may have changed the row; see {@link Grant#isInDoubt}
  * @param hasDeferredPuts whether values that it has loaded are waiting for its transaction's commit
  * @param observer is notified of the call's waits, unless its loader is an observer itself
@@ -62,7 +62,7 @@ public record Claimant(
     Claimant claimant();
   }
 
-  /** Returns a copy that waits for no other load, and has its full wait time for a permit. */
+  /** Returns a copy that waits for no other load, and gets a fresh timeout for its permit. */
   public Claimant withoutWaiting() {
     return new Claimant(
         method,

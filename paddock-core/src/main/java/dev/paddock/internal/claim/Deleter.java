@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes lease records and values over the same connection as the application's writes. No method
- * blocks, and every stage completes. A revocation fails only if the store is unreachable, because
- * an ACL that forbids lease records must not keep a value from being deleted. The defaults suit a
- * store whose own writes revoke leases.
+ * blocks, and every stage completes. A revocation fails only if the store is unreachable. It
+ * ignores ACL errors, so that the value is still deleted. The default methods revoke nothing, which
+ * suits a store whose writes revoke leases themselves.
  */
 public interface Deleter {
-  /** Keeps a clear from deleting keys that this process wrote after it. */
+  /** Keeps a clear from deleting keys that this process wrote after the clear began. */
   interface Sweep {
     /** Returns the keys to delete. Later writes to them wait until {@link #endBatch}. */
     default List<byte[]> beginBatch(List<byte[]> found) {
@@ -42,7 +42,7 @@ public interface Deleter {
 
   /**
    * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL_PREFIX signal keys}. A
-   * put writes a different key, so by itself it does not stop such a load from storing.
+   * put does not touch the signal key, so it has to revoke those leases explicitly.
    */
   default boolean hasSignalledLoads() {
     return !isDirect();
@@ -64,7 +64,8 @@ public interface Deleter {
   }
 
   /**
-   * Deletes a key's lease record, unless the given owner has the only grant of the given epoch.
+   * Revokes a key's leases when a loader writes its own key. The lease record is kept if that load,
+   * identified by {@code owner} and {@code epoch}, is the only one that was granted a lease.
    *
    * @param replaces the digest of a value that the owner's fill may then replace, or null
    */

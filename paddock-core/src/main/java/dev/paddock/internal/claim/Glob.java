@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * A Redis glob pattern, in which each character is one byte. A match takes at most the pattern's
- * length times the key's, where a regular expression would try every way to split the key.
+ * A Redis glob pattern, in which each character is one byte. Matching takes O(pattern length * key
+ * length) time, whereas a regular expression would try every way to split the key.
  */
 final class Glob {
   /** The pattern's elements other than stars, in order. Each matches one byte. */
@@ -36,9 +36,7 @@ final class Glob {
     steps.add(each -> each == literal);
   }
 
-  /**
-   * Parses a class such as {@code [a-z]}. Returns the index of its "]", or the pattern's length.
-   */
+  /** Parses a class such as {@code [a-z]}, and returns the index at which it ends. */
   private int addClass(String pattern, int from) {
     boolean negated = pattern.startsWith("^", from);
     BitSet members = new BitSet();

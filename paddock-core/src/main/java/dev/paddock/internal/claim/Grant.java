@@ -19,15 +19,13 @@ public non-sealed interface Grant extends Claim.Answer {
   /** The outcome of an attempt to store a loaded value. */
   enum Fill {
     STORED,
-    /** Another load's value is stored, and stays. */
+    /** Another load has already stored a value, which is kept. */
     SUPERSEDED,
     /** The key was evicted or written during the load. */
     REFUSED,
     /** The load had a lease, but the store failed or is full. */
     FAILED,
-    /**
-     * The load had no lease, for example because the store failed. The caller may write the value.
-     */
+    /** The load had no lease, as in an outage. The caller may write the value itself. */
     UNPROTECTED,
     /** Nothing was written, for example because another load held the lease. */
     SKIPPED
@@ -86,16 +84,16 @@ public non-sealed interface Grant extends Claim.Answer {
   CompletableFuture<?> whenNoWaiters();
 
   /**
-   * Frees the lease while the load goes on, so that no other caller waits for it. Its fill counts
-   * only if no later load has stored a value, and a later load replaces its value. Only for a
-   * {@link Claimant#loadsWithoutWaiting} caller, whose load nobody has joined.
+   * Releases the lease while the load continues, so that no other caller waits for it. The value of
+   * any later load takes precedence, whichever finishes first. Use it only for a {@link
+   * Claimant#loadsWithoutWaiting} caller, whose load has no waiters.
    */
   void releaseEarly();
 
   /**
    * Releases the permit of a load whose value cannot be stored yet, for example until a commit.
-   * After the delay, other callers may load, and this value is then stored only if none of theirs
-   * has been.
+   * After the delay, other callers may load, and this value is then stored only if none of them has
+   * stored a value first.
    */
   void defer(Duration delay);
 }

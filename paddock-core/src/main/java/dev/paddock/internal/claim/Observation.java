@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the calls of an unprotected cache, and the loads that protection would have avoided. Such
- * a load finds a value stored when it ends, whichever process has stored it.
+ * Counts the calls of an unprotected cache, and the loads that protection would have avoided. A
+ * load counts as avoidable if any process has already stored a value by the time it ends.
  */
 public final class Observation {
   private static final int CHECKS_PER_SECOND = 200;
@@ -111,10 +111,7 @@ public final class Observation {
     sampleAvoidableLoadAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
   }
 
-  /**
-   * Works like {@link #sampleAvoidableLoad}, with an asynchronous read that reaches Redis before
-   * the write.
-   */
+  /** Asynchronous {@link #sampleAvoidableLoad}. The read must reach Redis before the write. */
   public void sampleAvoidableLoadAsync(Supplier<CompletableFuture<?>> read) {
     int weight = samplingSuspended ? 0 : nextSampleWeight();
     if (weight > 0) {

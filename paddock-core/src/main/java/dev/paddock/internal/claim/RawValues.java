@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes an application's Redis keys and serialized values through the engine unchanged. Inside the
- * process, a value travels as a payload: a marker, its TTL in milliseconds, and its bytes.
+ * process, a value travels as a payload: a magic number, its TTL in milliseconds, and its bytes.
  */
 public final class RawValues implements Codec<Object>, KeyFormat<Object> {
   public static final RawValues INSTANCE = new RawValues(ConfirmLoads.AUTO);
@@ -29,7 +29,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
   private static final int MAGIC_NUMBER = 0x50444b41;
   private static final int HEADER_BYTES = Integer.BYTES + Long.BYTES;
 
-  /** The longest TTL. In milliseconds, it fits the 16 digits of a script argument. */
+  /** The longest TTL. Its milliseconds must fit a 16-digit field in a Lua script's argument. */
   private static final Duration MAX_TTL = Duration.ofSeconds(1_000_000_000_000L);
 
   private final ConfirmLoads confirmLoads;
@@ -73,7 +73,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     return entry(0, payload(bytes, null));
   }
 
-  /** Returns an entry that matches any stored value whose remaining TTL is in the given range. */
+  /** Returns a placeholder that identifies the value to refresh by its remaining TTL. */
   public static StoredEntry withTimeLeft(long shortestMillis, long longestMillis) {
     return entry(shortestMillis, wrap(new byte[0], 0, Math.max(1, longestMillis)));
   }

@@ -21,7 +21,7 @@ public interface Writes {
    * A put or, if the value is null, an eviction or clear.
    *
    * @param ownGrants the loads that are making this change themselves, and so keep their leases
-   * @param revokes false for a put whose value stops the loads in progress; see {@link #putRevokes}
+   * @param revokes false for a put that does not have to revoke leases; see {@link #putRevokes}
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Change(
@@ -112,7 +112,7 @@ public interface Writes {
    */
   boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
 
-  /** Keeps later callers of this process from sharing a key's loads in progress. Sends nothing. */
+  /** Stops new callers in this process from joining the key's running loads. Sends no command. */
   void stopSharingLoads(KeyRange key);
 
   Write begin(Change change);
@@ -148,9 +148,7 @@ public interface Writes {
     return revokeLeases(List.of(change.range()), change.deleter(), change.ownGrants());
   }
 
-  /**
-   * Returns the unconfirmed writes of a key, retrying those that failed, or null if it has none.
-   */
+  /** Retries a key's failed writes, and returns its unconfirmed writes, or null if it has none. */
   @Nullable Pending pending(byte[] key);
 
   /** Blocks until a key's {@link #pending} writes end, or half the command timeout has passed. */

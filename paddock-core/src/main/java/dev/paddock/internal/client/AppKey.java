@@ -38,16 +38,12 @@ public interface AppKey<V> {
     /** Reads the value again. A failure counts as a miss. */
     @Nullable Found<V> readAgain();
 
-    /**
-     * Returns whether to reread before loading, as the engine grants leases without seeing values.
-     */
+    /** Returns whether to reread before loading, in case a value was stored since the miss. */
     default boolean mayBeStored(Claim claim, Grant grant) {
       return true;
     }
 
-    /**
-     * Ends a load by storing an empty entry, which tells its waiters to read the value themselves.
-     */
+    /** Ends a load by storing an empty entry, which makes its waiters reread the value. */
     default CompletableFuture<Grant.Fill> notifyWaiters(Grant grant) {
       return grant.fill(new byte[0], Duration.ofMillis(1));
     }
@@ -63,10 +59,10 @@ public interface AppKey<V> {
 
   byte[] engineKey();
 
-  /** Returns whether the application has set {@code maxWait}, and so expects its exception. */
+  /** Returns whether the application has set {@code maxWait}, so a long wait may fail the call. */
   boolean hasMaxWait();
 
-  /** Returns the application's access to the value, or null if the engine reads it itself. */
+  /** Returns the callbacks for a {@link Placement#SIGNALLED} key, or null for a direct key. */
   default @Nullable Signals<V> signals() {
     return null;
   }
@@ -77,7 +73,6 @@ public interface AppKey<V> {
    */
   @Nullable Found<V> decode(byte[] bytes);
 
-  /** Returns the stored bytes that the caller could not deserialize, if any. */
   default byte @Nullable [] unreadable() {
     return null;
   }
@@ -88,8 +83,8 @@ public interface AppKey<V> {
   }
 
   /**
-   * Stops the key's other loads if the caller's transaction has evicted it, and returns whether it
-   * has. Called once, before the first claim.
+   * Returns whether the caller's transaction has evicted the key, and if so revokes the leases of
+   * the key's other loads. Called once, before the caller first asks to load.
    */
   default boolean revokeLeasesIfEvicted() {
     return false;
@@ -100,7 +95,7 @@ public interface AppKey<V> {
     return false;
   }
 
-  /** Returns whether the commit first evicts or puts the key, which removes other loads' values. */
+  /** Returns whether an eviction or put of this key is waiting for the transaction's commit. */
   default boolean changesAtCommit() {
     return false;
   }
@@ -114,14 +109,14 @@ public interface AppKey<V> {
   }
 
   /**
-   * Runs a step if the caller is in a read-write transaction that ends without a known commit. It
-   * replaces the transaction's earlier step for this key.
+   * Registers a task to run if the caller's read-write transaction rolls back or has an unknown
+   * outcome. It replaces any task that the transaction registered earlier for this key.
    */
   default void onRollback(Runnable step) {}
 
   /**
-   * Starts an engine operation. This thread may send the operation's Redis commands itself, until
-   * {@code done} accepts its result.
+   * Starts an engine operation. An implementation may send the operation's Redis commands on this
+   * thread, until {@code done} returns true for the operation's result.
    */
   default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> done) {
     return work.get();
@@ -132,10 +127,7 @@ public interface AppKey<V> {
     return send(claim, sent -> !blocking || sent.answer().isDone());
   }
 
-  /**
-   * Returns whether an asynchronous method may start on this thread instead of the executor, if its
-   * claim is answered immediately.
-   */
+  /** Returns whether an asynchronous load may start on this thread if it did not have to wait. */
   default boolean mayLoadOnThisThread() {
     return false;
   }

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Handles one caller's miss or early refresh. It sends {@link Claim}s until the caller gets another
  * caller's value or failure, or a load of its own. The engine decides how long each claim waits.
  *
- * <p>{@link #claim} and {@link #handleAnswer} hold all decisions and never block. {@link #get} and
- * {@link #retrieve} only run them.
+ * <p>{@link #claim} and {@link #handleAnswer} make all decisions. {@link #get} calls them in a
+ * blocking loop, and {@link #retrieve} calls them asynchronously.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ClaimLoop<V> {
@@ -41,7 +41,7 @@ public final class ClaimLoop<V> {
 
   private static final int MAX_CLAIMS = MAX_WASTED_WAITS + 2;
 
-  /** Runs the caller's method with {@link OpenLoad#run}, and stores its result if it should. */
+  /** Runs the caller's method with {@link OpenLoad#run}, and stores the result if cacheable. */
   public interface Loader<V, E extends Throwable> {
     @Nullable V load(OpenLoad load) throws E;
   }
@@ -73,7 +73,6 @@ public final class ClaimLoop<V> {
   private int claims;
   private int wastedWaits;
 
-  /** Whether the caller has stopped waiting for other callers' loads. */
   private boolean stoppedWaiting;
 
   private boolean evictedByTransaction;
@@ -208,8 +207,9 @@ public final class ClaimLoop<V> {
   }
 
   /**
-   * Decodes another caller's value. A failure is swallowed, because this caller would only have
-   * missed without Paddock. It then stops waiting, as the next value would be unreadable too.
+   * Decodes another caller's value, or returns null. A decoding error is not thrown, because
+   * without Paddock this call would be a plain miss. After an error, the caller stops waiting for
+   * other loads, whose values would be unreadable too.
    */
   private AppKey.@Nullable Found<V> decode(byte[] bytes) {
     try {
@@ -278,9 +278,7 @@ public final class ClaimLoop<V> {
     return new Step<>(new OpenLoad(key, parent, grant, kind, scope, uncommitted), null);
   }
 
-  /**
-   * Returns the old value that an early refresh falls back on; null on a miss or once it expires.
-   */
+  /** Returns the hit that is being refreshed, or null if it has expired or the call missed. */
   private AppKey.@Nullable Hit<V> fallback(OpenLoad load) {
     return hit == null || load.grant().hasOldValueExpired() ? null : hit;
   }
@@ -290,7 +288,7 @@ public final class ClaimLoop<V> {
     return old == null ? value : old.value();
   }
 
-  /** Returns the hit that replaces a failed refresh's exception, or null to throw it. */
+  /** Returns the old value to serve after a failed refresh, or null if the call must fail. */
   private AppKey.@Nullable Hit<V> fallbackAfterFailure(OpenLoad load, Throwable failure) {
     return failure instanceof VirtualMachineError
             || failure.getCause() instanceof VirtualMachineError

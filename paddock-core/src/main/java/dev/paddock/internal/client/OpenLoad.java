@@ -72,7 +72,7 @@ public final class OpenLoad {
   private volatile boolean deferred;
   private volatile boolean changedItsKey;
 
-  /** Whether an early refresh was given up to avoid a nested wait, so nothing may be stored. */
+  /** Whether {@link #abandonRefreshOnWait} has given up this load, so it must store nothing. */
   private volatile boolean abandoned;
 
   private volatile @Nullable CompletableFuture<Fill> filled;
@@ -112,16 +112,16 @@ public final class OpenLoad {
   }
 
   /**
-   * Returns whether a deeply nested miss skips protection, and just runs its method and a put. A
-   * call that still needs a permit is protected, which happens once for each load limit.
+   * Returns whether a miss is nested so deeply that it just runs its method and a put. A call that
+   * needs a permit stays protected. Nested calls share that permit, so this adds little stack.
    */
   public static boolean skipsProtection(Cache<?, ?> engine) {
     return isDeeplyNested() && !Coordinator.of(engine).needsPermit();
   }
 
   /**
-   * Returns the outermost enclosing load of a key, or null. If there is one, claiming the key would
-   * make the caller wait for itself.
+   * Returns the outermost enclosing load of a key, or null. If there is one, the caller must not
+   * ask for the key's lease, because it would wait for itself.
    */
   public static @Nullable OpenLoad find(Object id, @Nullable OpenLoad innermost) {
     OpenLoad found = null;
@@ -131,9 +131,7 @@ public final class OpenLoad {
     return found;
   }
 
-  /**
-   * Returns whether this thread's load replaces the key's value, so that nested reads must miss.
-   */
+  /** Returns whether this thread is refreshing or confirming the key, so its reads must miss. */
   public static boolean isReplacing(Supplier<Object> id) {
     OpenLoad load = CURRENT.get() == null ? null : find(id.get(), CURRENT.get());
     return load != null
@@ -141,8 +139,9 @@ public final class OpenLoad {
   }
 
   /**
-   * Abandons an enclosing early refresh if this claim has to wait. The refreshing caller already
-   * has a value, and must not queue for a permit. The loads in between store nothing either.
+   * Abandons an enclosing early refresh if a nested call's {@link Claim} has to wait. The
+   * refreshing caller already has a value, and must not queue for a permit. Neither the refresh nor
+   * the loads between it and the nested call store their results.
    */
   static Claim abandonRefreshOnWait(Claim claim, @Nullable OpenLoad innermost) {
     List<OpenLoad> chain = new ArrayList<>(0);
@@ -185,14 +184,11 @@ public final class OpenLoad {
     }
   }
 
-  /** Returns a load's {@link Grant#scope}, or the current thread's scope if the load is null. */
   public static Executor scopeOf(@Nullable OpenLoad load) {
     return load == null ? LoadLimit.currentScope() : load.scope;
   }
 
-  /**
-   * Runs a task through a same-thread executor such as {@link Grant#scope}, and returns its result.
-   */
+  /** Runs a task in a same-thread executor such as {@link Grant#scope}, and returns its result. */
   @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
   public static <T extends @Nullable Object, E extends Throwable> T callInScope(
       Executor scope, Method<T, E> task) throws E {
@@ -214,7 +210,7 @@ public final class OpenLoad {
   /** Runs the cached method with this load as the thread's {@link #current} one. */
   public <T extends @Nullable Object, E extends Throwable> T run(Method<T, E> method) throws E {
     OpenLoad before = CURRENT.get();
-    // Do not add to the nesting depth if the engine runs the load, as it has already done so.
+    // The engine has already counted its own loads in LoadDepth, so do not count them twice.
     int loads = kind == Kind.LOADER ? 0 : 1;
     LoadDepth.add(loads);
     CURRENT.set(this);
@@ -263,7 +259,7 @@ public final class OpenLoad {
    * Lets the engine store the value.
    *
    * @param current completes with false if the value may be older than a change of the key
-   * @param sends whether this thread sends the commands until the fill has ended
+   * @param sends whether this thread may block to send the fill's commands; see {@link AppKey#send}
    */
   public CompletableFuture<Fill> fill(
       byte[] bytes,

@@ -10,7 +10,7 @@ import dev.paddock.internal.claim.KeyRange;
 
 /** Where the engine finds a key's value. */
 public enum Placement {
-  /** The engine's key is the application's, and holds the value. */
+  /** The engine reads and writes the value itself, under the application's own key. */
   DIRECT(""),
 
   /**

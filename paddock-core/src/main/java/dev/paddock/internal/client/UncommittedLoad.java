@@ -16,23 +16,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the cache correct after a load that may read a row which its transaction has not committed.
  *
- * <p>Without Paddock, every caller that misses stores its value, and the last one wins. With it,
- * one load's value keeps the others' out. That is wrong if the two loads see different rows, and
- * nobody knows yet which row will last. An empty key is right either way, so a transaction that has
- * evicted the key:
+ * <p>Without Paddock, every caller that misses stores its value, and the last one wins. With
+ * Paddock, one load's value is stored and the others are rejected. That is wrong if the two loads
+ * see different rows, and nobody knows yet which row will last. An empty key is right either way,
+ * so a transaction that has evicted the key:
  *
  * <ol>
  *   <li>frees its lease, because nobody may wait for a row that can be rolled back. A put that
  *       waits for the commit keeps the lease, since its waiters get only committed values;
- *   <li>evicts again if its value is kept out. The other value may be the old row, which would hide
+ *   <li>evicts again if its value is rejected. The other value may be the old row, which would hide
  *       the change from the transaction and outlast the commit;
  *   <li>evicts at a rollback, because it has stopped the loads that would have repaired the key.
  * </ol>
  *
- * <p>The load still takes the lease first, because no eviction could stop a plain put. It stores
- * its value, or a long transaction would run its query at every read. Steps 2 and 3 can also remove
- * another caller's put. None of this is needed if the eviction and the put both wait for the
- * commit.
+ * <p>The load still takes the lease first, because an eviction can revoke a fill but not a plain
+ * put. The value is stored so that a long transaction does not repeat its query at every read.
+ * Steps 2 and 3 can also remove another caller's put. None of this is needed if the eviction and
+ * the put both wait for the commit.
  *
  * <p>On a {@linkplain dev.paddock.ConfirmLoads key in doubt}, any read-write transaction may have
  * changed the row, but most have not. If they all evicted, those of a herd would keep removing each
@@ -51,12 +51,13 @@ public final class UncommittedLoad {
   private final boolean evicted;
   private final boolean blocking;
 
-  /** Whether a rollback must evict the key. The transaction retains this flag, not the load. */
+  /**
+   * Whether a rollback must evict the key. The rollback task refers only to this flag, so that the
+   * transaction does not keep the whole load in memory.
+   */
   private final AtomicBoolean evictsAtRollback = new AtomicBoolean(true);
 
-  /**
-   * Completes with true if storing the value led to an eviction that the caller must still await.
-   */
+  /** Completes with true if the fill led to an eviction that the caller must still await. */
   private volatile CompletableFuture<Boolean> pendingEviction = completedFuture(false);
 
   private UncommittedLoad(AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
@@ -94,8 +95,8 @@ public final class UncommittedLoad {
   }
 
   /**
-   * Arranges an eviction at rollback if the transaction has evicted a key and now puts a value,
-   * loaded without a lease, before its commit.
+   * Call this before putting a value that was loaded without a lease. If the transaction has
+   * evicted the key and the put does not wait for the commit, a rollback will evict the key again.
    */
   public static void beforePlainPut(AppKey<?> key) {
     if (key.revokeLeasesIfEvicted() && !key.storesAtCommit()) {
@@ -119,8 +120,8 @@ public final class UncommittedLoad {
   }
 
   /**
-   * Evicts the key if the fill lost to a value that may lack the transaction's change, and decides
-   * whether a rollback must evict.
+   * Evicts the key if the fill was rejected and the stored value may lack the transaction's change.
+   * Also decides whether a rollback must evict.
    */
   CompletableFuture<Fill> afterFill(CompletableFuture<Fill> filled, byte[] bytes) {
     boolean mayHaveDeleted = grant.isInDoubt() && grant.followsUnseenDelete();

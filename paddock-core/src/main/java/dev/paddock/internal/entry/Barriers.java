@@ -56,10 +56,7 @@ public final class Barriers {
   public enum Verdict {
     GOOD,
     OUTDATED,
-    /**
-     * The marker (stored invalidation timestamp) of a tag or the cache is gone, so an invalidation
-     * may have been missed.
-     */
+    /** The store has lost an invalidation timestamp, so an invalidation may have been missed. */
     LOST,
     UNKNOWN
   }
@@ -101,8 +98,8 @@ public final class Barriers {
     volatile long lastInvalidationNumber;
 
     /**
-     * Whether the stored marker had a timestamp when last seen. {@code state} cannot tell, because
-     * it keeps its timestamp after the marker is lost.
+     * Whether the store had an invalidation timestamp at the last check. This cannot be derived
+     * from {@code state}, which keeps its timestamp even after the store has lost it.
      */
     volatile boolean stored;
   }
@@ -134,7 +131,6 @@ public final class Barriers {
 
   /**
    * Creates an empty cache of invalidation timestamps.
-   *
    * @param lifeMillis how long the cache's values are kept by default
    */
   public Barriers(
@@ -171,9 +167,7 @@ public final class Barriers {
     return labels;
   }
 
-  /**
-   * Returns the longest TTL for a value if the store cannot detect a lost invalidation timestamp.
-   */
+  /** Returns the TTL limit that applies if the store cannot detect lost invalidation records. */
   public long retentionMillis() {
     return retentionMillis;
   }
@@ -241,7 +235,7 @@ public final class Barriers {
     return barrierFor(label).stored;
   }
 
-  /** Returns the time between a marker's last invalidation and this read of it. */
+  /** Returns how old a {@link Marker}'s invalidation was when the store replied. */
   long ageMillis(Marker marker) {
     return marker.nowMillis() + skewMillis - marker.barrierMillis();
   }
@@ -280,7 +274,7 @@ public final class Barriers {
       if (state != null && loadStartMillis <= state.millis) {
         return Verdict.OUTDATED;
       }
-      // Treat a read at exactly notBefore as too old, because it may have come first.
+      // A read sent at exactly notBefore is too old, because it may have preceded the call.
       if (state == null
           || state.asOfNanos - notBefore <= 0
           || state.asOfNanos - notificationsMissedNanos < 0) {
@@ -311,7 +305,7 @@ public final class Barriers {
     fetch(tags, unused -> {});
   }
 
-  /** Returns whether callers that came while a value was loaded may share it. */
+  /** Returns whether callers that arrived during a load may share its value. */
   public boolean mayShare(List<String> tags, long loadStartMillis) {
     return lagNanos > 0 && check(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
   }
@@ -408,8 +402,8 @@ public final class Barriers {
   }
 
   /**
-   * Replaces an unreadable marker with a new invalidation, because the foreign data may have
-   * overwritten an earlier one.
+   * Overwrites an unreadable invalidation record with a new invalidation, because the unreadable
+   * data may have replaced a real one.
    */
   private void repairMarker(
       String label,

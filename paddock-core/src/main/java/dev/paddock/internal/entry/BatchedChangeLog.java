@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Batches requests to the change log, with one command in flight at a time. */
 final class BatchedChangeLog {
 
-  /** The failure of all requests to a store that keeps no log for this client. */
+  /** Fails a request if the store has no change log that this client can use. */
   static final class Refused extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -36,7 +36,7 @@ final class BatchedChangeLog {
   private static final int MAX_QUEUED = 200_000;
   private static final int MAX_OWN_CHANGES = 4_096;
 
-  /** The server's clock and ours may drift apart by one part in this many. */
+  /** Allows for 1% of drift between the server's clock and ours. */
   private static final int DRIFT_DIVISOR = 100;
 
   /**
@@ -62,9 +62,9 @@ final class BatchedChangeLog {
   private volatile @Nullable Sample bestClockSample;
 
   /**
-   * Maps the server time of this process's recent changes to the local time of their replies, so
-   * that they need no allowance for drift. It needs no lock, because only one reply is handled at a
-   * time.
+   * Maps the server time of this process's recent changes to the local time of their replies, which
+   * is more exact than converting between clocks. Replies are handled one at a time, so no lock is
+   * needed.
    */
   private final TreeMap<Long, Long> ownChanges = new TreeMap<>();
 
@@ -72,7 +72,7 @@ final class BatchedChangeLog {
   private volatile long reportedGaps;
   private final AtomicLong replies = new AtomicLong();
 
-  /** Creates a log on a store whose stages must always complete. */
+  /** Creates a log. Every stage that {@code store} returns must eventually complete. */
   BatchedChangeLog(
       Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store) {
     this.env = env;
@@ -96,9 +96,7 @@ final class BatchedChangeLog {
     return all;
   }
 
-  /**
-   * Makes the next successful command mark all keys as changed, since some changes went unrecorded.
-   */
+  /** Makes the next successful command mark all keys as changed. */
   void markChangesLost() {
     gaps.incrementAndGet();
   }
@@ -145,7 +143,7 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // Keep sending set when a failure drains the whole queue, because sendNext() runs next.
+      // If a failure is draining the queue, leave the flag set, because sendNext() runs next.
       sending = !taken.isEmpty() || most > BATCH_SIZE;
     } finally {
       lock.unlock();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Subscribes to a cache's change notifications on first use. A missed notification only delays an
- * invalidation, because near entries expire and timestamps are reread.
+ * invalidation, because near cache entries expire and invalidation timestamps are reread.
  */
 final class ChangeSubscription implements ChangeListener {
   private static final long RETRY_NANOS = 5_000_000_000L;

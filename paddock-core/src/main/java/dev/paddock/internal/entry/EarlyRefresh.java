@@ -14,8 +14,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides at each hit of one cache whether the value is refreshed before it expires, and watches
- * whether that happens much too early. Thread-safe.
+ * Decides at each hit whether to refresh the value before it expires, and reports if refreshes
+ * happen much too early. Thread-safe.
  */
 public final class EarlyRefresh {
   /** The minimum load time for XFetch, because a time of 0 would never trigger a refresh. */
@@ -52,11 +52,7 @@ public final class EarlyRefresh {
     return beta > 0 || refreshAtFraction < 1;
   }
 
-  /**
-   * Returns whether this hit should start a refresh.
-   *
-   * @param random uniform in [0, 1)
-   */
+  /** Returns whether this hit should start a refresh. {@code random} is uniform in [0, 1). */
   public boolean isDue(StoredEntry entry, long nowMillis, double random) {
     long left = entry.softExpiryMillis() - nowMillis;
     long span = ttlMillis(entry);
@@ -86,7 +82,7 @@ public final class EarlyRefresh {
     return -delta * beta * Math.log(1 - random) >= leftMillis;
   }
 
-  /** Records an early refresh, and emits an event if recent ones left too much of the TTL. */
+  /** Records an early refresh, and emits an event if recent refreshes came much too early. */
   public void recordRefresh(String key, StoredEntry entry, long nowMillis) {
     if (beta <= 0 || !events.hasListeners()) {
       return;

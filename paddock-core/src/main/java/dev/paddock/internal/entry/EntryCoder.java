@@ -22,9 +22,7 @@ public final class EntryCoder<V> {
   private final CacheConfiguration<?, V> config;
   private final int schemaVersion;
 
-  /**
-   * Whether the application has set {@code copyValues(true)}, so a load's callers share no object.
-   */
+  /** Whether the application set {@code copyValues(true)}, so each caller needs its own copy. */
   public final boolean requiresCopies;
 
   public EntryCoder(CacheConfiguration<?, V> config, boolean requiresCopies) {
@@ -48,7 +46,6 @@ public final class EntryCoder<V> {
   public static final class Payload {
     final byte[] bytes;
 
-    /** The length before compression. */
     final int size;
 
     final boolean negative;
@@ -100,7 +97,7 @@ public final class EntryCoder<V> {
   }
 
   /**
-   * Decodes an entry, which must not be negative and must have this cache's schema version.
+   * Decodes an entry, which must hold a value and have this cache's schema version.
    *
    * @throws RuntimeException if decoding fails
    */

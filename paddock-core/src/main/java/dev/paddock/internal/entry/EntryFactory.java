@@ -28,8 +28,8 @@ public final class EntryFactory {
   public record Origin(long startMillis, long startNanos, long loadNanos, long epoch, long seq) {}
 
   /**
-   * A TTL that expires immediately. A fill with it and a negative entry removes the stored value,
-   * subject to the usual lease checks.
+   * A TTL that expires immediately. A load removes the stored value by storing a "not found" entry
+   * with this TTL, so that the usual lease checks apply.
    */
   public static final Ttl EXPIRED = new Ttl(0, 1);
 
@@ -59,8 +59,8 @@ public final class EntryFactory {
     long soft = jittered(Limits.millisRoundedUp(base), config.jitter(), engine.randomUnit());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Limits.millisRoundedUp(window);
-    // Without markers, cap the TTL at how long tag invalidations are kept, or an invalidated value
-    // could become valid again.
+    // If the store cannot detect lost invalidation records, cap the TTL so that the value expires
+    // before they do. Otherwise an invalidated value could become valid again.
     return new Ttl(
         soft,
         barriers == null || usesMarkers() ? hard : Math.min(hard, barriers.retentionMillis()));
@@ -94,8 +94,8 @@ public final class EntryFactory {
         && !replaced.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       all.addAll(replaced.tags());
     }
-    // Over the limit, drop the first inherited tags. The last ones came from the original call's
-    // options.
+    // If there are too many tags, drop inherited ones from the front. That preserves the tags from
+    // the original call's options, which come last.
     List<String> tags = new ArrayList<>(all);
     while (tags.size() > 2 * Limits.MAX_TAGS) {
       tags.remove(ofLoader.size() + ofCall.size());
@@ -121,14 +121,12 @@ public final class EntryFactory {
         payload.bytes);
   }
 
-  /**
-   * Returns whether values record {@link MarkerVersions}, which must then be read before a load.
-   */
+  /** Returns whether values record {@link MarkerVersions}, which must be read before each load. */
   public boolean usesMarkers() {
     return barriers != null && barriers.commands.isSupported();
   }
 
-  /** Reads or creates the markers of the cache and of the tags that a load is likely to have. */
+  /** Takes a {@link MarkerSnapshot} for a load's expected tags, creating any missing markers. */
   public void snapshotMarkers(Set<String> tags, StoreCallback<MarkerSnapshot> then) {
     snapshotMarkers(List.copyOf(tags), 0, false, then);
   }
@@ -158,8 +156,8 @@ public final class EntryFactory {
   /**
    * Creates the entry of a put, timestamped at the time of the call.
    *
-   * @return a step to run just before the put is sent; it adds the marker versions, which may take
-   *     a round trip
+   * @return a step to run just before the put is sent; it adds the {@link MarkerVersions}, which
+   *     may take a round trip
    */
   public Consumer<StoreCallback<StoredEntry>> forPut(
       StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags) {

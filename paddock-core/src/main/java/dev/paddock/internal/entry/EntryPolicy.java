@@ -53,7 +53,6 @@ public final class EntryPolicy<V> {
         : config.failSafeFor();
   }
 
-  /** Describes a schema mismatch; null if there is none. */
   public @Nullable String schemaMismatch(StoredEntry entry) {
     return entry.schemaVersion() == coder.schemaVersion()
         ? null
@@ -64,7 +63,8 @@ public final class EntryPolicy<V> {
   }
 
   /**
-   * Checks an entry against tag invalidations, and those that the replay queue had to drop.
+   * Checks an entry against tag invalidations and clears. In a cache without tags, checks it
+   * against the key invalidations that were dropped because the replay queue was full.
    *
    * @param sinceNanos when the call began
    * @param checked whether this call has already validated the entry, so that only a known
@@ -164,8 +164,8 @@ public final class EntryPolicy<V> {
   }
 
   /**
-   * Returns whether callers that joined mid-load may use the value, which they may not if its tags
-   * or cache may have been invalidated since the load began.
+   * Returns whether callers that arrived during a load may share its value. Returns false if the
+   * value's tags or the whole cache may have been invalidated since the load began.
    */
   public boolean mayShare(
       @Nullable MarkerSnapshot markers, List<String> tags, long loadStartMillis) {

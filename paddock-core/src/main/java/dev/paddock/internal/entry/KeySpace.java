@@ -16,8 +16,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /**
  * The store keys of one cache. Keeps them apart from those of caches with overlapping prefixes.
  *
- * <p>The prefixes of two caches may overlap, because their keys might never collide, and escaping
- * keys would orphan stored values. Collisions between separate {@code Paddock} objects are not
+ * <p>Overlapping prefixes are allowed, as long as no key collides. Escaping keys instead would make
+ * existing values unreachable. Collisions between separate {@code Paddock} objects are not
  * detected.
  */
 public final class KeySpace {
@@ -42,9 +42,7 @@ public final class KeySpace {
     return prefix;
   }
 
-  /**
-   * Returns the store key for a formatted key. Throws if it falls within another cache's prefix.
-   */
+  /** Prefixes a formatted key. Throws if the result starts with another cache's longer prefix. */
   public StoreKey key(byte[] formatted) {
     StoreKey key = StoreKey.of(prefix, formatted);
     for (int i = 0; i < nested.size(); i++) {

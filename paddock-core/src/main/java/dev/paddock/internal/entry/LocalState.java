@@ -45,7 +45,7 @@ public final class LocalState<K, V> implements ChangeListener {
 
   private final AtomicLong generation = new AtomicLong();
 
-  /** Makes a stamp check and its write atomic with respect to invalidations. */
+  /** Keeps an invalidation from running between a {@link #stamp} check and the write after it. */
   private final ShortLock lock = new ShortLock();
 
   private final AtomicBoolean watchingOutage = new AtomicBoolean();
@@ -109,9 +109,7 @@ public final class LocalState<K, V> implements ChangeListener {
     }
   }
 
-  /**
-   * Returns a counter that changes whenever the key, or one that shares its stripe, is invalidated.
-   */
+  /** Returns a counter that grows whenever a key in this key's hash bucket is invalidated. */
   public long stamp(StoreKey key) {
     AtomicLongArray changes = stripes;
     return generation.get() + (changes == null ? 0 : changes.get(stripe(key)));
@@ -157,7 +155,6 @@ public final class LocalState<K, V> implements ChangeListener {
     }
   }
 
-  /** Drops a key's near cache entry, its value kept during an outage, and its recent failure. */
   public void dropLocalCopies(StoreKey key) {
     outageValues.remove(key);
     failures.remove(key);

@@ -24,11 +24,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends one cache's {@link MarkerStore} commands, and updates {@link Barriers} from the replies.
- */
+/** Sends a cache's {@link MarkerStore} commands, and passes the replies to {@link Barriers}. */
 final class MarkerCommands {
-  /** A marker, and when the command that returned it was sent. */
   record Reply(Marker marker, long sentNanos) {}
 
   private final Gateway gateway;
@@ -53,7 +50,7 @@ final class MarkerCommands {
     return requireNonNull(gateway.store().markers());
   }
 
-  /** Reads markers from the primary. */
+  /** Reads {@link Marker}s from the primary. */
   void read(Collection<String> labels, StoreCallback<Map<String, Reply>> then) {
     forEach(
         labels,
@@ -72,7 +69,7 @@ final class MarkerCommands {
   }
 
   /**
-   * Creates or extends markers, so that they last at least {@code ttlMillis}.
+   * Creates or extends {@link Marker}s, so that they last at least {@code ttlMillis}.
    *
    * @param force whether to ignore an open circuit breaker, as explicit writes do
    */

@@ -20,12 +20,12 @@ import java.util.function.Consumer;
 /**
  * The markers (invalidation records) of a value's cache and tags, read before its load or put.
  *
- * <p>A loader names its tags later, when their markers may already have recorded an invalidation
- * and then been evicted. The cache's log of tag invalidations tells that apart from a tag that was
- * never invalidated.
+ * <p>A loader can add tags whose markers are not in the snapshot. If such a tag is invalidated
+ * during the load and Redis evicts its marker, the tag looks as if it was never invalidated. These
+ * tags are therefore checked against the cache's log of tag invalidations.
  */
 public final class MarkerSnapshot {
-  /** How much longer than a value its markers live, to cover the write and its retries. */
+  /** How long {@link Marker}s outlive a value's TTL, to allow for the write and its retries. */
   static final long MARGIN_MILLIS = 60_000;
 
   private final Environment env;
@@ -110,15 +110,15 @@ public final class MarkerSnapshot {
   }
 
   private boolean isInvalidated(String label, TagLog log) {
-    // Ignore an incomplete log if the tag's marker has the time of its latest invalidation.
+    // An incomplete log matches every tag, so ignore it if the tag still has its invalidation
+    // timestamp. Readers check the entry against that timestamp anyway.
     return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);
   }
 
   /**
-   * Adds the marker versions to an entry that is put. It counts as newer than their timestamps,
-   * unless one of them was advanced after the call.
-   *
-   * @param raises {@link Barriers#invalidationCount()} at the call
+   * Adds the {@link MarkerVersions} to a put's entry, and dates it after all earlier invalidations.
+   * If a tag or the cache was invalidated after the put was called, marks the entry as invalid.
+   * @param raises the {@link Barriers#invalidationCount()} when the put was called
    */
   StoredEntry addVersionsToPut(StoredEntry entry, long callNanos, long raises) {
     long start = entry.loadStartMillis();
@@ -128,7 +128,7 @@ public final class MarkerSnapshot {
       if (barriers.wasInvalidatedSince(each.getKey(), raises)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
-        // Mark the entry as invalid, because Redis may have lost the record of the invalidation.
+        // The put predates an invalidation. Store it as invalid, in case Redis loses that record.
         return entry.withLoadStart(0);
       }
       start = Math.max(start, marker.barrierMillis() + 1);
@@ -137,8 +137,8 @@ public final class MarkerSnapshot {
   }
 
   /**
-   * Moves a load's start time past the timestamps that were read before it, which {@code tagSkew}
-   * may have set in the future.
+   * Moves a load's start time past the invalidation timestamps that were read before the load. They
+   * can be later than its real start, because {@code tagSkew} is added to them.
    */
   private long adjustedLoadStart(List<String> tags, long loadStartMillis) {
     long start = loadStartMillis;

@@ -29,11 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Only the primary can reject a value.
  */
 final class MarkerVersions {
-  /**
-   * The last observed state of a marker.
-   *
-   * @param sinceNanos when this process first saw this version
-   */
+  /** A marker's last known state. {@code sinceNanos} is when its version was first seen. */
   record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}
 
   private static final Seen NEVER_SEEN = new Seen(NO_VERSION, 0, 0, 0);
@@ -75,7 +71,7 @@ final class MarkerVersions {
         : seen;
   }
 
-  /** Discards a marker's cached version, so that values that recorded one must be checked again. */
+  /** Discards a {@link Marker}'s cached version, so that the next check asks the store. */
   void forget(String label) {
     observe(label, NO_VERSION, lastSeen(label).logLength, env.nanoTime());
   }

@@ -57,11 +57,7 @@ public final class NearCache<K, V> {
     }
   }
 
-  /**
-   * Creates an empty cache.
-   *
-   * @param maximum the maximum number of entries, or their total weight if there is a weigher
-   */
+  /** Limits the cache to {@code maximum} entries, or to that total weight if it has a weigher. */
   public NearCache(
       Environment env,
       long ttlNanos,
@@ -101,7 +97,6 @@ public final class NearCache<K, V> {
     return null;
   }
 
-  /** Returns the store key of a cached entry, or null if the entry has been removed. */
   public @Nullable StoreKey storeKey(K key) {
     Entry<V> near = values.getIfPresent(key);
     return near == null ? null : near.key;
@@ -131,9 +126,7 @@ public final class NearCache<K, V> {
     return ((long) generation.get() << 32) | (keyStripes.get(stripe) & 0xffffffffL);
   }
 
-  /**
-   * Returns the tags' invalidation counters for {@link #put}. Call it before checking the value.
-   */
+  /** Returns the tags' invalidation counters for {@link #put}. Call it before the tag check. */
   public int @Nullable [] tagStamps(List<String> tags) {
     if (tags.isEmpty()) {
       return null;

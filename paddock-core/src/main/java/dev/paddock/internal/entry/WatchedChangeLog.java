@@ -32,7 +32,6 @@ public final class WatchedChangeLog implements ChangeLog {
   public interface Store {
     CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
 
-    /** Returns whether a key may be on another server than the log. */
     boolean mayBeOnOtherShard(Invalidation target);
 
     /** Sends a read to the target's server, to find out whether it responds. */
@@ -157,8 +156,8 @@ public final class WatchedChangeLog implements ChangeLog {
   }
 
   /**
-   * Retries a log that has never answered, to find out whether Redis refuses it. Until that is
-   * known, no load can be stored.
+   * Schedules another request to a log that has never answered, to find out whether Redis denies
+   * access to it. Until the log answers or is bypassed, no load that checks it can store its value.
    */
   private void scheduleProbe() {
     if (!store.isClosed() && probeScheduled.compareAndSet(false, true)) {
