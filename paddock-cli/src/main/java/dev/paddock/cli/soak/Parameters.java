@@ -25,7 +25,7 @@ final class Parameters {
   static final int REGISTER_COUNT = 2;
   static final Duration LOCK_LEASE_TIME = Duration.ofSeconds(2);
 
-  /** The Redlock's maximum lease duration. A restarted server may not vote for this long. */
+  /** The Redlock's maximum lease duration. A restarted server grants no lock for this long. */
   static final Duration LONGEST_LEASE = Duration.ofSeconds(3);
 
   /** The longest that a call may take, excluding stalls of its process. */
@@ -33,7 +33,7 @@ final class Parameters {
       MAX_WAIT
           .plusMillis(LOAD_MILLIS_MAX)
           .plus(COMMAND_TIMEOUT)
-          .plus(/* scheduling */ Duration.ofMillis(500));
+          .plus(/* scheduling delays */ Duration.ofMillis(500));
 
   static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(20);
 

@@ -34,8 +34,8 @@ final class Partitions {
   private final Path folder;
 
   /**
-   * The connection mark of the current partition. Each needs a new one, because surviving
-   * connections keep theirs.
+   * The firewall mark on the connections that the current partition blocks. Each partition uses a
+   * new number, because connections keep their mark after an earlier partition has healed.
    */
   private int connectionMark;
 
@@ -71,14 +71,13 @@ final class Partitions {
         run("ip", "link", "set", "lo", "up");
       }
     } catch (SoakException e) {
-      // Ignore the failure: without a working ip command, the launcher creates no namespace.
+      // Ignore the failure. Without a working ip command, ./paddock creates no network namespace,
+      // so the loopback interface is already up.
       return;
     }
   }
 
-  /**
-   * Returns a wrapper script that runs the server under its own group ID, for the firewall rules.
-   */
+  /** Writes a script that runs the server under its own group ID, for the firewall rules. */
   Path wrapperScript(Path server) throws IOException {
     Path script = folder.resolve("server-in-own-group");
     Files.writeString(

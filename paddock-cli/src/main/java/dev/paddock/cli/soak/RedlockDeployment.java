@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Five independent Redlock servers. All clients must use the same server addresses, so the workers
- * share the proxies.
+ * Five independent Redlock servers. The workers share one fault proxy per server, because all
+ * clients of a Redlock must use the same server addresses.
  */
 final class RedlockDeployment implements Deployment {
   private static final int SERVER_COUNT = 5;
@@ -99,9 +99,7 @@ final class RedlockDeployment implements Deployment {
     return "all";
   }
 
-  /**
-   * Waits until all servers vote. A restarted server may not vote for one maximum lease duration.
-   */
+  /** Waits until all servers grant locks. After a restart, that takes the maximum lease time. */
   @Override
   public void awaitStable() {
     LeaseLock lock = inspector;

@@ -18,11 +18,7 @@ final class RegisterCheck {
   /** Stands for a final value that could not be read. */
   static final long UNKNOWN = -1;
 
-  /**
-   * An update that the database acknowledged.
-   *
-   * @param token the fencing token of the writer's lease
-   */
+  /** An update that the database acknowledged, with the writer's fencing token. */
   record Update(long token, long value, long atNanos) {}
 
   private RegisterCheck() {}

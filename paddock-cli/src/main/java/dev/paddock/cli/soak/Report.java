@@ -13,8 +13,8 @@ import java.util.Map;
  * The result of a soak test. The components are JSON properties.
  *
  * @param again the command that repeats the run
- * @param bites whether the database counters without fencing lost updates, which proves that the
- *     faults had an effect
+ * @param bites whether the unfenced database counters lost updates on every topology, which proves
+ *     that the faults had an effect
  */
 record Report(
     long seed,
@@ -54,7 +54,7 @@ record Report(
    * Counts the outcomes of the workers' attempts to increment database counters under a lock.
    * Counters that check fencing tokens are reported separately from those that do not.
    *
-   * @param rejected updates that the fence refused
+   * @param rejected updates that were refused because their fencing token was outdated
    * @param unknown updates during which the database failed
    * @param lost acknowledged updates that were overwritten by a writer that had not read them
    */

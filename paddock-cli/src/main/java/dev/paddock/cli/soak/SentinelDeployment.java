@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A primary with replicas and Sentinels. */
 final class SentinelDeployment implements Deployment {
   /**
    * Sentinel's down-after-milliseconds: longer than any injected pause, so that pauses cause no

@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the soak test on each topology in turn, and always cleans up. */
 final class Soak implements AutoCloseable {
-  /** Ctrl-C may reach the other processes first, so violations this close to it are ignored. */
+  /**
+   * How long before Ctrl-C violations start to be ignored. The signal may stop the workers and
+   * servers before it reaches this process.
+   */
   private static final long INTERRUPT_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final int WORKERS = 3;
@@ -43,14 +46,14 @@ final class Soak implements AutoCloseable {
   private static final long STOP_TIMEOUT_SECONDS = 30;
 
   /**
-   * The length of the final fault-free period: enough for a dead holder's lease to expire, a few
-   * slow holders, and retries.
+   * The length of the final fault-free period. It leaves time for a killed worker's lease to
+   * expire, for a few slow updates to release the lock, and for retries.
    */
   private static final long RECOVERY_SECONDS = 10;
 
   /**
-   * How far to backdate an unplanned failover, because the old primary may lose writes before it is
-   * detected.
+   * How long an unplanned failover may go undetected. The checks tolerate lost writes for this long
+   * before the failover was noticed.
    */
   private static final long FAILOVER_DETECTION_NANOS = TimeUnit.SECONDS.toNanos(8);
 
@@ -352,7 +355,7 @@ final class Soak implements AutoCloseable {
     return all;
   }
 
-  /** Records failovers, including unplanned ones, and periodically checks the reads. */
+  /** Records planned and unplanned failovers, and periodically checks the workers' reads. */
   private void watchFailovers(Deployment deployment, History history) {
     String before = null;
     long judged = System.nanoTime();
@@ -370,8 +373,8 @@ final class Soak implements AutoCloseable {
         if (before != null && !before.equals(now)) {
           history.count("takeovers", 1);
           long nanos = System.nanoTime();
-          // Backdate the period of possible data loss, because failovers are detected late. An
-          // injected failover needs no backdating, since its period is already open.
+          // Failovers are detected late, so start the period of possible data loss in the past.
+          // That is unnecessary if such a period has already begun, as for an injected failover.
           History.OpenPeriod time =
               history.startDataLoss(
                   history.mayLoseDataAt(nanos) ? nanos : nanos - FAILOVER_DETECTION_NANOS);
@@ -530,7 +533,7 @@ final class Soak implements AutoCloseable {
     try (Connection connection = database.connect()) {
       return RegisterWorkload.read(connection, fenced, register);
     } catch (SQLException e) {
-      // Fall back to the recorded updates, because Ctrl-C may have stopped the database.
+      // Ctrl-C may have stopped the database. The check then uses only the reported updates.
       progress.println("A register can't be read any more: " + e.getMessage());
       return RegisterCheck.UNKNOWN;
     }

@@ -27,7 +27,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock soak} command. */
 @Command(
     name = "soak",
     description = {
@@ -180,12 +179,11 @@ public final class SoakCommand implements Callable<Integer> {
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException e) {
-      // The hook is already running, and is waiting for this thread.
+      // The hook cannot be removed, because it is already running and waiting for this thread.
       return;
     }
   }
 
-  /** Validates the options and converts them to settings. */
   Soak.Settings settings() {
     for (String option : List.of("--minutes", "--topology", "--faults")) {
       if (isOutbox()

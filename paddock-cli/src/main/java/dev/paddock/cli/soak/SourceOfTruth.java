@@ -45,7 +45,6 @@ final class SourceOfTruth {
     return (long) LONG_VIEW.getVolatile(bytes, key * Long.BYTES) + 1;
   }
 
-  /** Increments the key's version and returns the new one. */
   long incrementVersion(int key) {
     return (long) LONG_VIEW.getAndAdd(bytes, key * Long.BYTES, 1L) + 2;
   }

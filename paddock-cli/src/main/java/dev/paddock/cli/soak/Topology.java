@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The Redis topologies that the soak test runs on. */
 enum Topology {
   SINGLE("a primary, two replicas and three Sentinels"),
   REDLOCK("five independent masters"),

@@ -98,8 +98,8 @@ sealed interface WorkerMessage {
   record LeaseLost(int key, long atNanos) implements WorkerMessage {}
 
   /**
-   * An event that explains loads without a lease, such as a store failure. These messages are
-   * rate-limited.
+   * Something happened that can cause loads without a lease, such as a Redis failure. These
+   * messages are rate-limited.
    */
   record Unprotected(long atNanos, String reason) implements WorkerMessage {}
 
@@ -114,29 +114,25 @@ sealed interface WorkerMessage {
       implements WorkerMessage {}
 
   /**
-   * A put of the canary value ended. If it was not acknowledged, Paddock tries to invalidate the
-   * key.
+   * A put of the canary, a cached value that must never go missing, has ended. If the put was not
+   * acknowledged, Paddock tries to invalidate the key.
    */
   record CanaryPut(long startNanos, long endNanos, boolean acknowledged) implements WorkerMessage {}
 
-  /** A lookup reported the canary value as missing. */
+  /** A lookup did not find the canary, a cached value that must never go missing. */
   record CanaryMissed(long startNanos, long endNanos) implements WorkerMessage {}
 
   /** The worker was paused or starved of CPU during this interval. */
   record Stalled(long from, long to) implements WorkerMessage {}
 
-  /**
-   * The worker tried to increment a database counter.
-   *
-   * @param token the fencing token of its lease
-   */
+  /** The worker tried to increment a database counter, with the given fencing token. */
   record RegisterUpdate(
       boolean fenced, int register, long token, long value, long atNanos, WriteOutcome outcome)
       implements WorkerMessage {}
 
   enum WriteOutcome {
     ACKNOWLEDGED,
-    /** The fence refused the update. */
+    /** The database refused the update because its fencing token was outdated. */
     REJECTED,
     /** The database failed, so the update may or may not have been applied. */
     UNKNOWN

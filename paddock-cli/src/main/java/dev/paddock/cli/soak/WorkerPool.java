@@ -185,7 +185,7 @@ final class WorkerPool implements AutoCloseable {
     awaitReady(worker);
   }
 
-  /** Sends the workers the current server PIDs, which they kill if the coordinator dies. */
+  /** Sends the server PIDs to the workers, which kill the servers if the coordinator dies. */
   void updateServerPids() {
     for (Worker worker : workers) {
       if (worker.process().isAlive()) {
@@ -232,7 +232,6 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  /** Kills all workers immediately. */
   void destroy() {
     startLock.lock();
     try {

@@ -38,9 +38,7 @@ public final class Address {
     return new Address(List.of(whole), RedisUriText.hasRedlockScheme(whole));
   }
 
-  /**
-   * Like {@link #of}, for a Redlock. Takes one URI per server, or a single {@code redlock://} URI.
-   */
+  /** Parses a Redlock's address: one URI per server, or a single {@code redlock://} URI. */
   public static Address redlock(
       List<String> uris, @Nullable String user, @Nullable String password) {
     List<String> whole =
@@ -65,11 +63,7 @@ public final class Address {
     return redisUris;
   }
 
-  /**
-   * Returns the store factory for caches.
-   *
-   * @throws IllegalArgumentException if this is a Redlock address
-   */
+  /** Returns the store factory for caches. Throws for a Redlock, which stores no values. */
   public StoreFactory cacheStore() {
     if (redlock) {
       throw new IllegalArgumentException(

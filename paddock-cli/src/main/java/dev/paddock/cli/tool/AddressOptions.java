@@ -88,7 +88,6 @@ public final class AddressOptions {
     environment = Map.copyOf(variables);
   }
 
-  /** Validates and returns the timeout for connecting and for each command. */
   public Duration timeout() {
     if (timeout.compareTo(TIMEOUT_MIN) < 0 || timeout.compareTo(TIMEOUT_MAX) > 0) {
       throw usageError("--timeout: must be from 10ms to 5m");
@@ -127,16 +126,13 @@ public final class AddressOptions {
     }
   }
 
-  /** Appends {@link #passwordAdvice} to an error message, if it applies. */
   public static String withPasswordAdvice(@Nullable String message) {
     String text = String.valueOf(message);
     String advice = passwordAdvice(text);
     return advice.isEmpty() ? text : text + "; " + advice;
   }
 
-  /**
-   * Explains how to pass credentials, or returns an empty string if the error is not about them.
-   */
+  /** Returns advice on passing credentials, or "" if the error is about something else. */
   public static String passwordAdvice(String message) {
     if (message.contains("authentication with a Sentinel failed")) {
       return "this tool cannot log in to Sentinels: pass the primary's address to --redis";
@@ -149,7 +145,7 @@ public final class AddressOptions {
   }
 
   /**
-   * Parses the URI of another option, using the same user and password.
+   * Parses a second URI, such as that of {@code --old-primary}, with the same credentials.
    *
    * @throws ParameterException if the URI is malformed; the message does not include it
    */

@@ -22,7 +22,6 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock completion} command. */
 @Command(
     name = "completion",
     description = {"Prints a shell completion script.", ""},
@@ -42,8 +41,8 @@ public final class CompletionCommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
 
   /**
-   * The options that the launcher script handles outside this jar, by command. True means that the
-   * option takes a value. A test compares this table with their sources.
+   * The options of each command that the {@code ./paddock} script handles outside this jar. True
+   * means that the option takes a value. A test checks that this table is up to date.
    */
   static final Map<String, Map<String, Boolean>> LAUNCHER_OPTIONS =
       Map.of(
@@ -104,7 +103,7 @@ public final class CompletionCommand implements Callable<Integer> {
     if (spec == null) {
       throw new IllegalStateException("no command line");
     }
-    // Accept zsh too, because the bash script works there through bashcompinit.
+    // Accept zsh too, because it can run the bash script through bashcompinit.
     if (!shell.equals("bash") && !shell.equals("zsh")) {
       throw new ParameterException(
           spec.commandLine(), "SHELL: must be bash or zsh, is \"" + shell + "\"");

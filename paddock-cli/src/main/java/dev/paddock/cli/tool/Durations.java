@@ -107,7 +107,6 @@ public final class Durations implements ITypeConverter<Duration> {
     return millis / big + " " + bigName + (rest == 0 ? "" : " " + rest + " " + smallName);
   }
 
-  /** Formats nanoseconds as milliseconds with two decimals. */
   public static String formatNanos(long nanos) {
     return String.format(Locale.ROOT, "%.2f ms", nanos / 1e6);
   }

@@ -4,12 +4,12 @@
  */
 package dev.paddock.cli.tool;
 
-/** The exit codes of the doctor, lease and cache commands. They follow Nagios and sysexits.h. */
+/** The exit codes of commands such as doctor and lease. They follow Nagios and sysexits.h. */
 public final class ExitCodes {
   /** The operation succeeded, or the value or lease exists. */
   public static final int OK = 0;
 
-  /** The doctor has warnings, the operation was not performed, or nothing was found. */
+  /** The doctor command has warnings, the operation was not performed, or nothing was found. */
   public static final int NEGATIVE_RESULT = 1;
 
   /** The command found a serious problem, such as two holders of one lease. */

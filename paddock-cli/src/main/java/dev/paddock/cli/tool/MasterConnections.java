@@ -54,7 +54,6 @@ public final class MasterConnections implements AutoCloseable {
     }
   }
 
-  /** Connects to the first reachable server in the address. */
   private StatefulRedisConnection<byte[], byte[]> connectToAny() {
     StoreException failed = null;
     for (RedisURI uri : address.redisUris()) {
@@ -99,7 +98,6 @@ public final class MasterConnections implements AutoCloseable {
     return all;
   }
 
-  /** Prints a warning if the address points to a replica. */
   public void warnOfReplica(Terminal terminal) {
     if (!address.isRedlock() && isReplica()) {
       terminal.printError(address + " is a replica and may be out of date; connect to the primary");
@@ -111,7 +109,7 @@ public final class MasterConnections implements AutoCloseable {
       StatefulRedisConnection<byte[], byte[]> entry = connectToAny();
       return entry.sync().info("replication").contains("role:slave") && !isCluster(entry);
     } catch (StoreException | RedisException e) {
-      // Assume a primary. The command may work without INFO, and otherwise reports its own error.
+      // Skip the warning. The CLI command may work without INFO, or will report its own error.
       return false;
     }
   }

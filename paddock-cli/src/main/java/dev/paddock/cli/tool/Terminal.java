@@ -41,7 +41,7 @@ public final class Terminal {
         (interactive || forced) && Ansi.AUTO.enabled());
   }
 
-  /** Detects a terminal. Since Java 22, a console can exist without one. */
+  /** Returns whether a terminal is attached. Since Java 22, a Console does not prove that. */
   @SuppressWarnings("SystemConsoleNull") // System.console() can be null.
   private static boolean isTerminal() {
     Console console = System.console();
@@ -79,7 +79,6 @@ public final class Terminal {
     }
   }
 
-  /** Erases the progress line. */
   public void endProgress() {
     if (progressVisible) {
       err.print("\r" + " ".repeat(PROGRESS_WIDTH) + "\r");

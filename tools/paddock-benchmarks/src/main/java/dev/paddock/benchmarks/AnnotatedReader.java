@@ -135,7 +135,7 @@ final class AnnotatedReader implements StoringReader {
     return service.findViaSecondMethod(key, source);
   }
 
-  /** Runs the source, but returns null, which is not cached. */
+  /** Calls a method that queries the source and returns null, which is not cached. */
   byte @Nullable [] readAbsent(String key, Source source) {
     byte[] absent = service.findAbsent(key, source);
     if (minimal != null) {

@@ -34,19 +34,19 @@ enum Benchmark {
    */
   FILLS("fills", "10,000 cold keys, 64 threads and 1 ms loads, against minimal single-flight"),
   /**
-   * Measures locks. Fails if two contended holds overlap or a fencing token does not grow. Redlock
-   * acquisitions are timed after 1,000 warm-up calls, without their releases. Unequal token
-   * counters force a COMMIT round. Redlock's baseline sends SET NX PX and HINCRBY to all servers,
-   * and awaits the slowest reply.
+   * Measures locks. Fails if two threads hold a lock at once or a fencing token does not grow.
+   * Redlock acquisitions are timed after 1,000 warm-up calls, without their releases. For the
+   * results "with COMMIT", the servers get unequal token counters, which forces a second round.
+   * Redlock's baseline sends SET NX PX and HINCRBY to all servers, and awaits the slowest reply.
    */
   LEASE("lease", "locks: uncontended, contended by 4 JVMs of 4 threads, and Redlock on 5 servers"),
-  /** Measures a busy lock. Fails if two holds overlap or a fencing token does not grow. */
+  /** Fails if two threads hold the lock at once, or if a fencing token does not grow. */
   CONTENTION(
       "contention", "4 JVMs of 4 threads on a lock with no work inside, against a SET NX loop"),
   SPRING("spring", "hits and a herd through @Cacheable, adopted, against RedisCacheManager alone"),
   /**
-   * An absent row is a null result that {@code unless} keeps out of the cache. The {@code
-   * allEntries} result is the time for which one such eviction blocks its caller.
+   * An "absent row" is a null result that {@code unless} keeps out of the cache. The {@code
+   * allEntries} result is how long the caller is blocked while the cache is cleared.
    */
   SPRING_MISS(
       "spring-miss",
@@ -62,17 +62,20 @@ enum Benchmark {
   SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU"),
   SPRING_CLEAR("spring-clear", "latency and stale reads of a cache that is cleared often"),
   SPRING_DELETE("spring-delete", "old values that stay after deletes by another client"),
-  /** Runs the hits and 1 ms misses of {@link SpringMisses} with protection observing or off. */
+  /** Measures the hits and 1 ms misses of {@link SpringMisses} on unprotected caches. */
   SPRING_OBSERVE(
       "spring-observe",
       "hits and misses with protection=observe or off, against RedisCacheManager"),
-  /** For never-cached results, 20 threads call a 200 ms method, with a new key for each sample. */
+  /**
+   * In the test of never-cached results, 20 threads call a method that takes 200 ms. Each sample
+   * uses a new key.
+   */
   SPRING_WAIT(
       "spring-wait",
       "open-in-view, never-cached results and a hung Redis, against RedisCacheManager"),
   /**
-   * The target is three query timeouts, and a key that stays uncached counts as 20 s. A failed call
-   * is counted only if it began after the source's stall.
+   * The key should be cached again within three times the query timeout. A key that stays uncached
+   * counts as 20 s. Failed calls count only if they began after the source's stall had ended.
    */
   RECOVERY("recovery", "the time until a hot key is cached again after an overload of its source"),
   /**
@@ -90,14 +93,15 @@ enum Benchmark {
       "libraries",
       "herds, fills, hits and near hits, against Caffeine, Spring, Redisson and JetCache"),
   /**
-   * The callers read 10 cold keys, with 100 ms loads, a 1 s command timeout and a 5 s outage TTL. A
-   * longer outage allows a second load per key. Recovery ends when a value is stored again.
+   * The callers read 10 cold keys, with 100 ms loads and a 1 s command timeout. Values loaded
+   * during the outage are kept for 5 s, so the target allows a second load per key if the outage
+   * lasts longer. Recovery ends when a value is stored in Redis again.
    */
   OUTAGE("outage", "200 callers while Redis is frozen, killed, read-only or out of memory"),
   /** Measures the heap retained after reading many keys, and Redis memory with MEMORY USAGE. */
   MEMORY("memory", "retained heap, heap per in-flight load, and Redis memory per entry"),
   CPU("cpu", "CPU time of the JVMs and Redis per herd, against minimal single-flight"),
-  /** Measures a hit against a plain GET, and joining a load against a map of futures. */
+  /** The baseline is a plain GET for a hit, and a map of futures for joining a load. */
   JOIN("join", "time and allocation of a hit and of joining an in-flight load (JMH)");
 
   private final String title;

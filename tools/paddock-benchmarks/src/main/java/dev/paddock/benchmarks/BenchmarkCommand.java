@@ -150,7 +150,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
     boolean repeats =
         Arrays.stream(args)
             .filter(arg -> arg.contains("@"))
-            // Match only the first element of a list, because that is what the error quotes.
+            // Cut a comma-separated value to its first element, since errors quote only that part.
             .map(arg -> arg.replaceFirst("^--[a-z-]+=", "").split(",", -1)[0])
             .anyMatch(text::contains);
     return repeats ? "misplaced argument (not shown: it may hold a password)" : text;

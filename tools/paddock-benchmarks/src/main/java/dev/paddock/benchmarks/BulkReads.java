@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** The time of one {@code getAll} over a slow network, where sequential round trips dominate. */
+/** Times one {@code getAll} over a slow network, where sequential round trips dominate. */
 final class BulkReads {
   private static final int KEYS = 1000;
   private static final Duration ONE_WAY = Duration.ofMillis(100);

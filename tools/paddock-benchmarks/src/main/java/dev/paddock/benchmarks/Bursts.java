@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** One thread reads many different cached keys without waiting for any reply. */
+/** Measures bursts, in which one thread reads many different cached keys asynchronously. */
 final class Bursts {
-  /** Sizes a burst from {@link Scale#coldKeys}, giving 50,000 reads in quick and full runs. */
+  /** Multiplies {@link Scale#coldKeys} to give the number of reads in a burst. */
   private static final int CALLS_PER_COLD_KEY = 5;
 
   private Bursts() {}

@@ -12,9 +12,9 @@ enum Contender {
   UNCACHED,
   /** A plain GET on one Lettuce connection, as the baseline for hits. */
   PLAIN_GET,
-  /** One script takes a lease, and another stores and publishes. Failures are not handled. */
+  /** The minimal single-flight of {@link SingleFlightReader}, which handles no failures. */
   SINGLE_FLIGHT,
-  /** GET, lease request and store in sequence, padded to the length of Paddock's requests. */
+  /** Sends GET, a lease script and a store script, padded to the size of Paddock's commands. */
   THREE_COMMANDS,
   /** GET and Paddock's scripts, sent directly through Lettuce. */
   SCRIPTS_ONLY,

@@ -7,7 +7,7 @@ package dev.paddock.benchmarks;
 import java.io.IOException;
 import java.util.List;
 
-/** A contended lock with an empty critical section and a 1 ms pause between holds. */
+/** Measures a contended lock. Each thread releases it immediately, then pauses for 1 ms. */
 final class Contention {
   private static final LockSample.Workload WORK = new LockSample.Workload(0, 0, 1000);
 

@@ -7,9 +7,9 @@ package dev.paddock.benchmarks;
 import java.util.List;
 import java.util.Optional;
 
-/** A headline result, with a description for readers who do not know the benchmarks. */
+/** A result in the manual's summary table, with a description for newcomers. */
 record HeadlineResult(Row row, String description) {
-  /** Any scale will do, because the headline rows are the same in quick and full runs. */
+  /** The scale used to look up rows. The headline rows are the same in quick and full runs. */
   private static final Scale SCALE = Scale.fullRun(1);
 
   /** The headline results in display order, starting with adopted Spring caches. */
@@ -43,7 +43,6 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.LOCK, "Lock: acquire and release, uncontended"),
           new HeadlineResult(Rows.lockWait(SCALE), "Lock: longest wait among 16 threads"));
 
-  /** Finds this headline's line among a run's results, if it was measured. */
   Optional<ResultLine> findIn(List<ResultLine> lines) {
     return lines.stream().filter(row::matches).findFirst();
   }

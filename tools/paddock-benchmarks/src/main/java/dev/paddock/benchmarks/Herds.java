@@ -26,7 +26,7 @@ final class Herds {
 
   private static final AtomicLong KEY_SEQUENCE = new AtomicLong();
 
-  /** The result of one herd. Its percentiles time each call from the end of the first load. */
+  /** The result of one herd. The callers' waits are measured from the end of the first load. */
   record Herd(
       int loads, double p50Millis, double p99Millis, double jvmCpuMillis, double redisCpuMillis) {}
 
@@ -104,8 +104,8 @@ final class Herds {
   }
 
   /**
-   * Measures the first herds of newly started JVMs. The side that goes first warms up Lettuce for
-   * the other, so the caller alternates the order.
+   * Measures the first herds of newly started JVMs. The contender that runs first warms up Lettuce
+   * for the second, so the caller alternates {@code paddockFirst}.
    */
   private static void firstHerds(Testbed testbed, boolean paddockFirst, Pairs p50, Pairs p99)
       throws IOException, InterruptedException {

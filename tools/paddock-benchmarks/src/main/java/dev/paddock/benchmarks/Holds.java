@@ -48,7 +48,7 @@ final class Holds {
     return within * 1e6 / (endMicros - startMicros);
   }
 
-  /** Returns a quantile of the time from a release to the next acquisition, if a thread waited. */
+  /** Returns a quantile of the times for which the lock was free while a thread was waiting. */
   double handOverMicros(double fraction) {
     if (!hasHandOver()) {
       throw new BenchmarkException("no thread waited for the lock", null);

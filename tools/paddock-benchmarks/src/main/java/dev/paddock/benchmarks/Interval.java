@@ -21,7 +21,7 @@ record Interval(double low, double high) {
     return new Interval(sorted[rank - 1], sorted[count - rank]);
   }
 
-  /** Returns whether the bounds differ. They are equal for a single sample or a constant count. */
+  /** Returns whether the bounds differ. They are equal if all samples have the same value. */
   boolean hasWidth() {
     return low < high;
   }

@@ -26,7 +26,6 @@ final class JetCacheReader implements StoringReader, InvalidatingReader {
   private final RedisClient client;
   private final Cache<String, byte[]> cache;
 
-  /** Connects to Redis. With {@code twoLevels}, puts JetCache's Caffeine cache in front of it. */
   JetCacheReader(String uri, boolean twoLevels) {
     client = RedisClient.create(uri);
     Cache<String, byte[]> remote =

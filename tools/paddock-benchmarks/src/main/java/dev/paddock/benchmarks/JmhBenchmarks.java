@@ -33,7 +33,7 @@ final class JmhBenchmarks {
   private record Cost(double micros, double bytes) {}
 
   static List<ResultLine> measure(Testbed testbed) {
-    // Run even if another JMH process is active. Paired samples cancel out its noise.
+    // Run even if another JMH process is active, because it slows Paddock and the baseline alike.
     System.setProperty("jmh.ignoreLock", "true");
     Pairs joinMicros = new Pairs();
     Pairs joinBytes = new Pairs();
@@ -83,7 +83,7 @@ final class JmhBenchmarks {
         Files.delete(log);
       }
     } catch (RunnerException e) {
-      // Report the cause's suppressed exceptions, where JMH keeps what the benchmark threw.
+      // JMH attaches the benchmark's exceptions to the cause as suppressed, so report those.
       Throwable cause = e.getCause();
       String thrown = cause == null ? "" : " " + List.of(cause.getSuppressed());
       throw new BenchmarkException(

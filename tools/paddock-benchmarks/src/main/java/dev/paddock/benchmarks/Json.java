@@ -7,7 +7,6 @@ package dev.paddock.benchmarks;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Reads and writes JSON with a shared mapper. */
 final class Json {
   private static final JsonMapper MAPPER =
       JsonMapper.builder()

@@ -68,7 +68,6 @@ final class Libraries {
     return libraries.lines;
   }
 
-  /** For each library, its samples paired with Paddock's. */
   private static final class PairsByLibrary {
     private final Map<Contender, Pairs> pairs = new EnumMap<>(Contender.class);
 

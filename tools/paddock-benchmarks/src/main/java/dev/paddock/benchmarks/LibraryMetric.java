@@ -21,7 +21,8 @@ enum LibraryMetric {
   LOST_INVALIDATIONS("late fills", "lost invalidations", "");
 
   /**
-   * Allows a near hit 1.25 times Caffeine's time. It is inverted, since the rows are throughputs.
+   * A near-cache hit may take 1.25 times as long as a Caffeine hit. The results are throughputs, so
+   * the target is the reciprocal.
    */
   private static final Target NEAR_TARGET = Target.ratioAtLeast(1 / 1.25);
 

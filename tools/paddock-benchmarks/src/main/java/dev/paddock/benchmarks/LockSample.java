@@ -20,10 +20,10 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
   private static final long START_DELAY_MICROS = 60_000;
   private static final long MAX_MILLIS = 60_000;
 
-  /** How long a thread holds the lock. It then pauses for a random time plus a fixed time. */
+  /** How long each thread holds the lock, and how long it pauses afterwards. */
   record Workload(long holdMicros, long randomPauseMicros, long pauseMicros) {}
 
-  /** Takes a sample. If a stalled machine leaves it without contention, takes a longer one. */
+  /** Takes a sample, and retries with twice the duration if the lock was never contended. */
   static LockSample take(List<WorkerProcess> fleet, Contender contender, Workload work, long millis)
       throws InterruptedException {
     LockSample sample = takeOnce(fleet, contender, work, millis);

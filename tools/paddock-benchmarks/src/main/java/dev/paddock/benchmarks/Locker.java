@@ -14,7 +14,6 @@ interface Locker extends AutoCloseable {
     void release();
   }
 
-  /** Acquires the named lock, waiting if it is held. */
   HeldLock acquire(String name) throws Exception;
 
   @Override

@@ -37,7 +37,7 @@ final class LuaScript {
             + concatenate(name).replace("-- rules.lua\n", concatenate("rules.lua")));
   }
 
-  /** Assembles one of Paddock's Redlock scripts as Paddock does, with its fast path first. */
+  /** Assembles one of Paddock's Redlock scripts as Paddock does, with the shared Lua files. */
   static byte[] ofRedlock(String name) {
     return bytes(
         concatenate("lease_start.lua", "redlock_start.lua")

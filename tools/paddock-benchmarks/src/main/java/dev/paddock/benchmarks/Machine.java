@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Describes the CPU model and operating system of a run. */
 final class Machine {
   private Machine() {}
 

@@ -104,9 +104,7 @@ final class MarkdownTables {
     return table.toString();
   }
 
-  /**
-   * Formats a benchmark's results without ratios or targets. Returns "" if there are no results.
-   */
+  /** Formats a benchmark's results without ratios or targets. Returns "" if it has none. */
   private static String valueTable(List<ResultLine> lines, Benchmark benchmark, String title) {
     String rows =
         lines.stream()

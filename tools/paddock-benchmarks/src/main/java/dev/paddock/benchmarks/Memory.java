@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Measures Paddock's use of heap and Redis memory. */
 final class Memory {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(15);

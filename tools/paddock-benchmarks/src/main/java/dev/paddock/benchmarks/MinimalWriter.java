@@ -29,8 +29,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * The simplest cache writer that follows Paddock's protocol on a miss. It waits for the lease
- * script, and sends the fill or release in the background, as Spring does with a put. It has no
- * waiting, renewal or failure handling, so it is a baseline and not a usable cache.
+ * script, and sends the fill or release in the background, as Spring does with a put. It is only a
+ * baseline: it does not wait for other loads, renew leases or handle failures.
  */
 final class MinimalWriter implements RedisCacheWriter {
   private static final HexFormat HEX = HexFormat.of();
@@ -129,7 +129,10 @@ final class MinimalWriter implements RedisCacheWriter {
     send(fillSha, "STORED ", key, load.lease, bytes(load.grant), value, millis, PLAIN_CHANNELS);
   }
 
-  /** Ends this thread's load without a value. Spring does not tell a writer about such a load. */
+  /**
+   * Releases this thread's lease after a result that is not cached. The reader has to call this,
+   * because Spring does not notify the writer of such results.
+   */
   void release() {
     Load load = requireNonNull(loads.get());
     send(

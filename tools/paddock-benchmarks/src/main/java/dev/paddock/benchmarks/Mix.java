@@ -53,7 +53,7 @@ enum Mix {
     return VALUES.get(key % 20 == 10 ? 2 : key % 4 == 3 ? 1 : 0);
   }
 
-  /** Generates random calls that increment {@code loads} on a miss. The seed determines them. */
+  /** Generates random calls from the seed. Each load increments {@code loads}. */
   List<Runnable> calls(AnnotatedReader reader, int count, long seed, AtomicInteger loads) {
     SplittableRandom random = new SplittableRandom(seed);
     Semaphore pool = new Semaphore(connections, true);

@@ -173,7 +173,7 @@ final class Outages {
       if (!answeredDuringOutage.await(1, TimeUnit.MINUTES)) {
         throw new BenchmarkException("no call returned during the outage", null);
       }
-      // Count now, because each key may be loaded once more when Redis is back.
+      // Count the loads before the outage ends, because each key may be loaded again afterwards.
       double[] perKey = new double[KEYS];
       for (int i = 0; i < KEYS; i++) {
         AtomicInteger of = loads.get("during" + i);

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 
-/** The mean time to update a PostgreSQL row, commit and invalidate its key. */
+/** Measures the mean time to update a PostgreSQL row, commit and invalidate its key. */
 final class OutboxWrites {
   static final int ITEMS = 1000;
   static final int WARM_UP_ROUNDS = 3;
@@ -112,7 +112,10 @@ final class OutboxWrites {
     connection.commit();
   }
 
-  /** Times writes through the outbox. Its relay runs only here, so it cannot slow the baselines. */
+  /**
+   * Returns the microseconds per write through the outbox. The outbox is open only during this
+   * method, so that its background delivery cannot slow the baselines.
+   */
   private double timeWithOutbox(long millis) throws SQLException {
     long start;
     int writes;

@@ -11,7 +11,6 @@ import dev.paddock.LeaseOutcome;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import java.time.Duration;
 
-/** Acquires locks through Paddock's {@link LeaseLock}. */
 final class PaddockLocker implements Locker {
   private static final LeaseOptions OPTIONS =
       LeaseOptions.defaults()

@@ -12,9 +12,8 @@ import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Sends the commands of Paddock's cold fill directly. Comparing Paddock with this reader shows its
- * cost in the JVM, and comparing this reader with {@link ThreeCommandReader} shows the scripts'
- * cost.
+ * Sends the commands of Paddock's cold fill directly. The difference from Paddock is the cost of
+ * Paddock's Java code. The difference from {@link ThreeCommandReader} is the cost of its scripts.
  */
 final class PaddockScriptsReader extends ScriptsReader {
   private static final byte[] PLAIN_CHANNELS = {'P'};
@@ -63,7 +62,7 @@ final class PaddockScriptsReader extends ScriptsReader {
     if (!answer[0].equals("GRANTED")) {
       throw new BenchmarkException("another caller has claimed " + name, null);
     }
-    // Build the lease's ID from its owner and the epoch and sequence number in the reply.
+    // Identify the lease for the fill script: our owner ID, then two fields of the GRANTED reply.
     byte[] held = LuaScript.bytes(owner.substring(0, 33) + answer[3] + " " + answer[4]);
     byte[] loaded = source.load();
     byte[] stored = withHeader(loaded);

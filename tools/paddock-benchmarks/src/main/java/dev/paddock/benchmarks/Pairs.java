@@ -58,7 +58,6 @@ final class Pairs {
     return array(baselines);
   }
 
-  /** Returns Paddock's sample minus the baseline's, for each pair. */
   double[] differences() {
     return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) - baselines.get(i)).toArray();
   }
@@ -71,7 +70,6 @@ final class Pairs {
     return values.stream().mapToDouble(Double::doubleValue).toArray();
   }
 
-  /** Returns the median. For an even count, that is the mean of the two middle values. */
   static double median(double... values) {
     if (values.length == 0) {
       throw new IllegalArgumentException("no values");

@@ -14,7 +14,7 @@ import io.lettuce.core.codec.StringCodec;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Sends GET and waits for the reply, over one connection with Lettuce's default settings. */
+/** Sends a plain GET over one connection with Lettuce's default settings. */
 final class PlainReader implements AsyncReader {
   private final RedisClient client;
   private final StatefulRedisConnection<String, byte[]> connection;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import tools.jackson.core.JacksonException;
 
-/** The documentation files that are generated from the JSON of benchmark runs. */
+/** Generates the documentation's tables and chart from the JSON output of benchmark runs. */
 final class Publication {
   static final String JSON = "reference/benchmark.json";
   static final String CHART = "images/benchmark.svg";
@@ -40,7 +40,7 @@ final class Publication {
     return 1;
   }
 
-  /** Returns the content that each file should have. Benchmarks that were not run are kept. */
+  /** Returns each file's new content. Benchmarks that were not run keep their old results. */
   static Map<Path, String> render(Path json, Path docs) throws IOException {
     if (!Files.exists(docs.resolve(PERFORMANCE))) {
       throw new BenchmarkException("run this command in the root of the repository", null);

@@ -22,8 +22,9 @@ import java.util.stream.Stream;
 import org.springframework.dao.QueryTimeoutException;
 
 /**
- * A hot key is missing while its source stalls. Calls keep arriving whether or not earlier ones
- * have been answered, so after the stall the source is overloaded unless the cache holds them back.
+ * Measures how soon a missing hot key is cached after its source has stalled. Calls keep arriving
+ * whether or not earlier ones have been answered, so after the stall the source is overloaded
+ * unless the cache holds them back.
  *
  * <p>All trials run at the same time, each with its own key and source. One thread drives their
  * arrivals and sources, in ticks of 10 ms in a normal run.
@@ -119,7 +120,10 @@ final class Recovery {
         Rows.RECOVERY_ERRORS.ofCounts(errors(ours), errors(plain)));
   }
 
-  /** Starts a fleet and returns its trials. Each instance first learns the normal query time. */
+  /**
+   * Starts a fleet and returns its trials. Each instance first runs one load at normal speed, so
+   * that Paddock knows the usual load time.
+   */
   private List<Trial> trials(boolean withPaddock) {
     List<AnnotatedReader> fleet = new ArrayList<>();
     for (int i = 0; i < testbed.scale().processes(); i++) {

@@ -14,7 +14,7 @@ import io.lettuce.core.SetArgs;
 import io.lettuce.core.api.sync.RedisCommands;
 import java.time.Duration;
 
-/** Redis memory per loaded entry, against a plain string with the same key, value and TTL. */
+/** Compares the Redis memory of a loaded entry with a plain SET of its key, value and TTL. */
 final class RedisMemory {
   private static final String VALUE = "v".repeat(100);
   private static final Duration TTL = Duration.ofHours(1);

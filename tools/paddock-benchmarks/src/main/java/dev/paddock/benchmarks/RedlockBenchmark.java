@@ -31,14 +31,14 @@ import java.util.function.Function;
 /**
  * Measures Paddock's Redlock against two baselines, which send a script to all servers through
  * plain Lettuce and wait for the slowest reply. One sends a minimal script. The other sends
- * Paddock's scripts, to separate their cost from the cost in the JVM. Not thread-safe.
+ * Paddock's scripts, to separate their cost from that of Paddock's Java code. Not thread-safe.
  */
 final class RedlockBenchmark implements AutoCloseable {
   private static final LeaseOptions OPTIONS =
       LeaseOptions.defaults().leaseTime(Duration.ofMillis(LuaScript.LEASE_MILLIS));
   private static final long TIMEOUT_SECONDS = 60;
 
-  // These names are specified in docs/internals/protocol.md.
+  // These Redis key and field names are specified in docs/internals/protocol.md.
   private static final byte[] COUNTERS = LuaScript.bytes("pdk:{redlock}:c");
   private static final byte[] EPOCH = LuaScript.bytes("pdk:{redlock}:e");
   private static final byte[] FINGERPRINT = LuaScript.bytes("f");
@@ -52,7 +52,7 @@ final class RedlockBenchmark implements AutoCloseable {
   private static final byte[] BASELINE_KEY = LuaScript.bytes("bare:lock");
   private static final byte[] BASELINE_COUNTERS = LuaScript.bytes("bare:counters");
 
-  /** The minimal vote with a fencing token: takes the lock if free, and increments a counter. */
+  /** The baseline's script: takes the lock if it is free, and returns a new fencing token. */
   private static final byte[] BASELINE_VOTE =
       LuaScript.bytes(
           "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then"
@@ -85,7 +85,7 @@ final class RedlockBenchmark implements AutoCloseable {
   /**
    * Times acquisitions by Paddock and by both baselines in turn. Releases are not timed.
    *
-   * @param commit whether to force a COMMIT round in every acquisition
+   * @param commit whether to force the second round, in which the servers agree on a token
    */
   Reply.RedlockTimes measure(boolean commit, int pairs) throws Exception {
     setCounters(0);
@@ -168,7 +168,6 @@ final class RedlockBenchmark implements AutoCloseable {
     return nanos;
   }
 
-  /** Checks the status of a script's reply, and returns its fencing token. */
   private static byte[] parseToken(List<byte[]> reply, String expected) {
     String status = new String(reply.get(0), StandardCharsets.US_ASCII);
     if (!status.equals(expected)) {
@@ -196,8 +195,8 @@ final class RedlockBenchmark implements AutoCloseable {
   }
 
   /**
-   * Sets server i's fencing counter to the highest counter plus {@code i * step}. A nonzero step
-   * makes all votes differ, which forces a COMMIT round.
+   * Sets server i's fencing counter to the highest counter plus {@code i * step}. With a nonzero
+   * step, the servers propose different tokens and need a second round (COMMIT) to agree on one.
    */
   private void setCounters(int step) throws Exception {
     long greatest = 1;
@@ -216,7 +215,6 @@ final class RedlockBenchmark implements AutoCloseable {
         .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Returns the total number of EVALSHA calls on all servers. */
   private long scriptCalls() throws Exception {
     return sendToAll(redis -> redis.info("commandstats")).stream()
         .flatMap(String::lines)

@@ -27,7 +27,6 @@ import java.util.List;
   @JsonSubTypes.Type(Reply.Failed.class)
 })
 sealed interface Reply {
-  /** The worker has started and accepts requests. */
   record Ready() implements Reply {}
 
   record HitCount(long reads, long nanos) implements Reply {}
@@ -47,7 +46,7 @@ sealed interface Reply {
   record HerdTimes(List<Long> loadEndMicros, List<Long> answerMicros, long cpuNanos)
       implements Reply {}
 
-  /** The number of reads after an invalidation that returned a value loaded before it. */
+  /** The number of reads that still returned the old value after an invalidation. */
   record StaleReads(int reads) implements Reply {}
 
   /**
@@ -59,9 +58,7 @@ sealed interface Reply {
    */
   record HeapUsage(long growthBytes, double bytesPerLoad, long retainedBytes) implements Reply {}
 
-  /**
-   * The reply to {@link Request.UncontendedLock}: the median time to acquire and release the lock.
-   */
+  /** The median time to acquire and release an uncontended lock. */
   record LockTime(double medianNanos) implements Reply {}
 
   /** The reply to {@link Request.ContendedLock}: this JVM's acquisitions and CPU time. */

@@ -88,10 +88,9 @@ sealed interface Request {
       implements Request {}
 
   /**
-   * Alternates between Paddock's Redlock and its baselines.
-   *
+   * Times acquisitions of Paddock's Redlock and of its baselines in turn.
    * @param uris the servers, which must be the same in every request
-   * @param commit whether to force a COMMIT round in every acquisition
+   * @param commit whether to force the second round, in which the servers agree on a token
    */
   record Redlock(List<String> uris, boolean commit, int pairs) implements Request {}
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param ratio the median of the paired ratios, or null without paired samples
  * @param min the lowest ratio, or the lowest value without a baseline; null for a single value
  * @param max the highest ratio or value
- * @param interval the confidence interval of the median ratio or value; null if {@code min} is
+ * @param interval the confidence interval of the median ratio or value; null for a single value
  */
 record ResultLine(
     @JsonProperty("figure") String benchmark,
@@ -41,7 +41,7 @@ record ResultLine(
     return Boolean.TRUE.equals(resolved());
   }
 
-  /** Returns whether the ratio's confidence interval has a width and includes 1. */
+  /** Returns whether the ratio's confidence interval includes 1 and is not a single point. */
   boolean showsNoDifference() {
     return ratio != null
         && interval != null
@@ -51,8 +51,8 @@ record ResultLine(
   }
 
   /**
-   * Returns whether the samples decide the target: false if a target ratio lies within the
-   * confidence interval, and null if there is no target.
+   * Returns whether the samples are precise enough to judge the target, or null if there is no
+   * target. They are not if the target is a ratio that lies within the confidence interval.
    */
   @JsonProperty
   @Nullable Boolean resolved() {

@@ -15,16 +15,15 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The results to publish: one run, in which later runs may have added or replaced benchmarks.
- *
- * @param run the first run, with the latest lines of every benchmark
- * @param updates the later runs that some of those lines come from
+ * The published results: a base run, merged with later runs of individual benchmarks.
+ * @param run the base run's metadata, with the latest results of every benchmark
+ * @param updates the later runs that some of those results come from
  */
 record Results(
     @JsonUnwrapped JsonReport run,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Update> updates) {
 
-  /** A later run, described as in {@link JsonReport}, and the benchmarks that come from it. */
+  /** A later run's metadata, as in {@link JsonReport}, and the benchmarks taken from it. */
   record Update(
       String command,
       String began,
@@ -54,7 +53,7 @@ record Results(
     }
   }
 
-  /** Reads stored results or the output of a run. Returns null for JSON's null. */
+  /** Parses published results or a run's output. Returns null if the text is "null". */
   static @Nullable Results parse(String json) {
     JsonReport run = Json.read(json, JsonReport.class);
     if (run == null) {
@@ -98,7 +97,6 @@ record Results(
         sources);
   }
 
-  /** Returns the run that measured a benchmark. */
   private Update source(String benchmark) {
     Update first = Update.of(run, benchmarks());
     for (Update update : updates) {

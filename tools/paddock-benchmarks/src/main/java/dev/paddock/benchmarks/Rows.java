@@ -20,7 +20,6 @@ final class Rows {
   /** How much the heap of an idle JVM varies. */
   private static final double HEAP_NOISE_KIB = 1024;
 
-  /** The rows that are the same at every scale. */
   private static final List<Row> SCALE_INDEPENDENT_ROWS = new ArrayList<>();
 
   static final Row HIT_1 = registerRow(Benchmark.HIT, "1 thread", "/s", ratioAtLeast(1));
@@ -195,7 +194,7 @@ final class Rows {
       registerRow(Benchmark.JOIN, "a hit by one thread", "time per hit", "us", null);
   static final Row HIT_ALLOCATION = registerRow(Benchmark.JOIN, "allocation per hit", "B", null);
 
-  /** The rows of one early-refresh option. */
+  /** The result rows for either {@code early-refresh} or {@code early-refresh-at}. */
   record Refresh(Row waits, Row commands, Row loads) {
     private static Refresh of(String option) {
       return new Refresh(
@@ -205,7 +204,6 @@ final class Rows {
     }
   }
 
-  /** The rows for the CPU time and allocation of one kind of call. */
   record Cost(Row cpu, Row allocation) {
     private static Cost of(String call) {
       return new Cost(
@@ -351,7 +349,6 @@ final class Rows {
         null);
   }
 
-  /** Returns every row of a complete run, in no particular order. */
   static List<Row> all(Scale scale) {
     List<Row> all = new ArrayList<>(SCALE_INDEPENDENT_ROWS);
     all.addAll(List.of(burst(scale), firstFills(scale), herdCommands(scale), springLoads(scale)));

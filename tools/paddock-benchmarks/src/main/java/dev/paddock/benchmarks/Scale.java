@@ -24,7 +24,8 @@ import java.util.List;
  * @param heapTestKeys the number of keys to read before measuring the retained heap
  * @param inFlightLoads the number of concurrent loads whose heap use is measured
  * @param iterationMillis the duration of a JMH iteration, which also sizes the outbox samples
- * @param warmUpCalls the calls in a warm-up round; the JIT needs as many in a quick run
+ * @param warmUpCalls the calls in a warm-up round; not reduced in quick runs, because the JIT needs
+ *     the same number of calls
  * @param newFleets how many newly started fleets have their first herds measured
  * @param trafficTtls the duration of the Zipf traffic, in TTLs
  * @param samples multiplies the samples of hits, fills, herds, uncontended locks and outbox writes

@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One instance reads a key while another clears its cache at random intervals. Both sides get the
- * same calls at the same time, each on its own Redis.
+ * Measures reads of a key while another instance clears the cache at random intervals. Paddock and
+ * plain Spring get the same calls at the same time, each on its own Redis.
  */
 final class SpringClears {
   private static final int READS_PER_LOAD_TIME = 20;

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Another client saves rows and deletes their cached values with a plain DEL, while callers read
- * them. Both sides get the same calls at the same time, on keys of their own.
+ * Counts the stale values left when another client saves rows and deletes their keys with DEL
+ * during reads. Paddock and plain Spring get the same calls at the same time, on separate keys.
  */
 final class SpringDeletes {
   private static final long SEED = 1;
@@ -21,7 +21,10 @@ final class SpringDeletes {
   enum Change {
     TWO_SAVES("two saves", 2, 2),
     MANY_SAVES("3 to 8 saves", 3, 8),
-    /** The first save evicts through the cache, so Paddock cannot detect the second one's DEL. */
+    /**
+     * The first save evicts through the cache, which also deletes the value's receipt. Without the
+     * receipt, Paddock cannot detect the DEL of the second save.
+     */
     SAVE_AFTER_EVICTION("an eviction and a save", 2, 2);
 
     private final String label;
