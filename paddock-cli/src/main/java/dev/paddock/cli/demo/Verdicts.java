@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The pass criteria of the experiments. They hold on slow machines too, provided that simultaneous
- * callers all start well within one load time.
+ * The pass criteria of the experiments. They also hold on slow machines, as long as starting all
+ * the callers takes much less time than one load.
  */
 final class Verdicts {
   static final int MIN_UNPROTECTED_LOAD_PERCENT = 80;
@@ -72,7 +72,7 @@ final class Verdicts {
         lock + "; " + answered + " of " + callers + " callers got a value in " + patience + " ms");
   }
 
-  /** Returns how many locks could be granted during these loads if each lasted its full lease. */
+  /** Returns how often the lock could be granted during these loads if never released early. */
   static int maxLockGrants(List<Load> loads, long leaseMillis) {
     if (loads.isEmpty()) {
       return 0;
@@ -82,7 +82,7 @@ final class Verdicts {
     return (int) ((lastMicros - firstMicros) / (leaseMillis * 1000)) + 1;
   }
 
-  /** Returns the maximum number of concurrent loads if each lock lasts its full lease. */
+  /** Returns how many loads can overlap if the lock is never released before it expires. */
   static int maxConcurrentHolders(List<Load> loads, long leaseMillis) {
     return (int) (longestLoadMicros(loads) / (leaseMillis * 1000)) + 1;
   }
@@ -319,8 +319,7 @@ final class Verdicts {
    * Checks a {@link CustomExperiment}.
    *
    * @param allowed the maximum number of loads
-   * @param retryLater the name of the exception that counts as an answer, because it gives a retry
-   *     time
+   * @param retryLater the name of the only acceptable exception, which tells callers when to retry
    * @param outdated the number of reads that returned an invalidated value
    */
   static Verdict custom(
@@ -416,7 +415,7 @@ final class Verdicts {
   enum RetryTiming {
     AFTER_BACKOFF,
     DURING_BACKOFF,
-    /** The failed load was still running, so it must have lost its lease. */
+    /** The load started while the failing load still ran, which implies a lost lease. */
     OVERLAPPING
   }
 
@@ -443,7 +442,7 @@ final class Verdicts {
    * @param cold the reads made while the cache was empty
    * @param staleExpected the number of reads made while it held a stale value
    * @param stale how many of those returned the stale value
-   * @param recovered the number of fresh reads after recovery, in both caches
+   * @param recovered the number of fresh reads after recovery, in the empty and the stale cache
    * @param loads the loads of each cache
    */
   static Verdict paddockFailing(

@@ -13,16 +13,13 @@ import java.util.Set;
  * A round of reads that loads classes and opens connections before measurements begin.
  *
  * @param callers the number of callers in each process
- * @param timeoutMillis how long a hand-written recipe retries before it gives up
+ * @param timeoutMillis how long a strategy that does not use Paddock retries before it gives up
  */
 record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
-  /** A read timeout of ten minutes, for rounds in which callers should not give up. */
+  /** A read timeout for rounds in which callers should never give up. */
   static final long LONG_TIMEOUT_MILLIS = 600_000;
 
-  /**
-   * The callers per process when warming up a lock. They run one at a time, so more would only take
-   * longer.
-   */
+  /** The callers per process in a lock's warm-up. Few are used, because they run one at a time. */
   private static final int LOCK_CALLERS = 2;
 
   private static final long LOCK_TIMEOUT_MILLIS = 300;
@@ -42,7 +39,7 @@ record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
         .toList();
   }
 
-  /** Maps strategies that share most of their code to a single one to warm up. */
+  /** Returns the strategy to warm up. Strategies with mostly the same code share a warm-up. */
   private static Strategy representative(Strategy strategy) {
     return switch (strategy) {
       case UNPROTECTED, IN_PROCESS -> Strategy.UNPROTECTED;

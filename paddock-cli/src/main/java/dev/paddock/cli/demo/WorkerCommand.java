@@ -111,7 +111,7 @@ public final class WorkerCommand implements Callable<Integer> {
     if (coldStartCaches.contains(event.cache())) {
       return;
     }
-    // Omit stall probes and cache seeding, which are not part of the experiment.
+    // Keep StallMeter's reads and the writes that prepare the cache off the timeline.
     if (watched
         && !event.cache().equals(StallMeter.CACHE_NAME)
         && !event.cache().equals(cacheBeingSeeded.get())) {
@@ -259,16 +259,13 @@ public final class WorkerCommand implements Callable<Integer> {
       send(output, new WorkerMessage.Seeded(seed.spec().name(), value.version()));
     }
 
-    /**
-     * Tries to seed the cache. The caller retries until the coordinator's deadline ends this
-     * process.
-     */
     private boolean trySeed(Instruction.Seed seed, Leaderboard value) throws InterruptedException {
       try {
         reader(seed.strategy()).seedExpired(seed.spec(), value);
         return true;
       } catch (StoreException e) {
-        // The machine is probably busy. Retrying is harmless, because measurement has not begun.
+        // The machine is probably busy, so let seed() retry until the coordinator times out and
+        // kills this process. Measurement has not begun, so retries do not affect the results.
         return false;
       }
     }

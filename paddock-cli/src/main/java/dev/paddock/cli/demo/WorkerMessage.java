@@ -37,8 +37,7 @@ sealed interface WorkerMessage {
    * A load began.
    *
    * @param version the version of the value that it will produce
-   * @param requestedMicros when its caller requested the lock, or the load itself if there is no
-   *     lock
+   * @param requestedMicros when the caller requested the lock or, without a lock, the load
    */
   record LoadBegan(String cacheName, long version, long requestedMicros, long atMicros)
       implements WorkerMessage {}
@@ -98,7 +97,7 @@ sealed interface WorkerMessage {
    * An event for the lab's live timeline. It does not affect the experiment's result.
    *
    * @param cacheName the cache's name, or the timeline row for an action of the coordinator
-   * @param kind the name of a Paddock event, or of an action by a recipe, caller or the coordinator
+   * @param kind the name of a Paddock event, or of an action by a worker or the coordinator
    * @param sinceMicros the start of an event that has a duration, or 0
    * @param version the related load, or 0
    */
@@ -113,6 +112,6 @@ sealed interface WorkerMessage {
 
   record Failed(String message) implements WorkerMessage {}
 
-  /** The worker has exited. The coordinator adds this message to the journal itself. */
+  /** The worker exited unexpectedly. The coordinator creates this message on its behalf. */
   record Exited() implements WorkerMessage {}
 }

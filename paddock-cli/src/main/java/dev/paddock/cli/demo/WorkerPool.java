@@ -31,10 +31,7 @@ final class WorkerPool implements AutoCloseable {
     this.redisPids = redisPids;
   }
 
-  /**
-   * Starts workers until {@code processes} are alive, waits until they are ready, and returns the
-   * new ones.
-   */
+  /** Starts any missing or dead workers, waits until they are ready, and returns the new ones. */
   List<WorkerProcess> growTo(int processes) throws IOException, InterruptedException {
     List<WorkerProcess> started = new ArrayList<>();
     for (int i = 0; i < processes; i++) {
@@ -90,7 +87,6 @@ final class WorkerPool implements AutoCloseable {
     return workers.get(number);
   }
 
-  /** Stops workers until at most {@code processes} remain. */
   void shrinkTo(int processes) {
     List<WorkerProcess> all = workers();
     if (processes < all.size()) {

@@ -57,8 +57,8 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
   }
 
   /**
-   * Returns the severity of broken pub/sub. Waiters can poll instead, but near caches and tags
-   * would serve outdated values.
+   * Returns how severe a pub/sub failure is. With near caches or tags it is a fault, because
+   * outdated values would be served. Otherwise it is a warning, because waiters can poll.
    */
   Finding.Level pubSubFailureLevel() {
     return features.contains(Feature.NEAR_CACHE) || features.contains(Feature.TAGS)

@@ -97,7 +97,7 @@ final class CacheTrial {
   private void invalidateTag() throws ExecutionException, InterruptedException, TimeoutException {
     BarrierRequest request =
         new BarrierRequest(BarrierRequest.keyOf(namespace, id), namespace, id, 0, 1);
-    // Also test writing the key that records the last clear, which every load with tags needs.
+    // Also write the key with the time of the cache's last clear, because loads with tags need it.
     trial.await(
         Objects.requireNonNull(store.markers())
             .keep(new BarrierRequest(BarrierRequest.keyOf(namespace, null), namespace, "a", 0, 1)));
@@ -118,7 +118,7 @@ final class CacheTrial {
         trial.await(store.read(key)) instanceof ReadReply.Missing, "the value is still there");
   }
 
-  /** Checks that an invalidation arrives by pub/sub. Closing the store ends the subscriptions. */
+  /** Checks that pub/sub delivers an invalidation. Its subscriptions end when the store closes. */
   private void checkNotification()
       throws ExecutionException, InterruptedException, TimeoutException {
     CompletableFuture<StoreKey> arrived = new CompletableFuture<>();

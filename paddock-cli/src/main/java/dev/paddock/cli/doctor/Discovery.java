@@ -33,12 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds and connects to the servers behind an address, and checks the topology.
- *
- * <p>Warnings: an unreachable replica or seed node, fewer than three Sentinels, a failed replica,
- * or a cluster master without a replica.
- *
- * <p>Faults: any other server is unreachable or rejects the credentials, the Sentinels disagree or
- * do not know the primary, a cluster master has failed, or a node has no address.
+ * <p>It warns about a replica or seed node that is down, fewer than three Sentinels, and a cluster
+ * master without a replica. It reports faults for more serious problems, such as an unreachable
+ * primary or Sentinel, a cluster node without an address, or Sentinels that disagree.
  */
 final class Discovery {
   private static final int CLOCK_READINGS = 9;
@@ -78,7 +75,6 @@ final class Discovery {
     }
   }
 
-  /** A connected server and the facts collected from it so far. */
   record ConnectedServer(
       String address, StatefulRedisConnection<byte[], byte[]> connection, ServerInfo facts) {}
 
@@ -341,9 +337,7 @@ final class Discovery {
     }
   }
 
-  /**
-   * Connects to a server and collects its facts. On failure, records a finding and returns null.
-   */
+  /** Connects to a server and reads its state, or records a finding and returns null. */
   private @Nullable ConnectedServer connect(RedisURI uri, String address, ServerRole role) {
     terminal.progress("asking " + address);
     try {
@@ -385,8 +379,8 @@ final class Discovery {
   }
 
   /**
-   * Runs a query. Returns an empty map on error, and records a fault unless the command is merely
-   * denied or unsupported.
+   * Runs a query. Returns an empty map on an error reply, and records a fault unless the command is
+   * merely denied or unsupported.
    */
   private Map<String, String> query(String address, Supplier<Map<String, String>> command) {
     try {
@@ -431,9 +425,7 @@ final class Discovery {
     }
   }
 
-  /**
-   * Reads the server's clock several times and returns the reading with the shortest round trip.
-   */
+  /** Reads the server's clock several times and keeps the reading with the shortest round trip. */
   static @Nullable ClockReading readClock(StatefulRedisConnection<byte[], byte[]> connection) {
     ClockReading best = null;
     try {

@@ -54,7 +54,6 @@ final class Doctor {
     }
   }
 
-  /** The findings, and the ACL for the topology that was found. */
   record Result(List<Finding> findings, Acl acl, boolean reachable) {}
 
   private final Settings settings;
@@ -226,7 +225,7 @@ final class Doctor {
         facts.cachedScripts());
   }
 
-  /** Waits until enough time has passed since the first clock readings to measure drift. */
+  /** Waits until the first clock readings are old enough for second readings to show drift. */
   private void awaitDriftInterval(List<ConnectedServer> all) throws InterruptedException {
     long last =
         all.stream()
@@ -279,9 +278,7 @@ final class Doctor {
     }
   }
 
-  /**
-   * Checks the Redlock's servers. A non-voting server is a warning, and a lost majority is a fault.
-   */
+  /** Reports a warning for each Redlock server that cannot vote, and a fault if too few can. */
   private void checkRedlockVotes() {
     int voting = 0;
     try (LeaseLock lock =

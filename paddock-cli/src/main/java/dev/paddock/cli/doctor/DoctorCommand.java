@@ -218,10 +218,7 @@ public final class DoctorCommand implements Callable<Integer> {
     return sections;
   }
 
-  /**
-   * Removes the server name so that equal findings can be merged. Latency and clock findings keep
-   * it.
-   */
+  /** Clears the server name so that equal findings merge, except for latency and clock checks. */
   private static Finding withoutServer(Finding finding) {
     return finding.check().equals("latency") || finding.check().equals("clock")
         ? finding

@@ -45,9 +45,7 @@ enum Feature {
       "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
           + " +unsubscribe";
 
-  /**
-   * The features that {@code --for} adds to the defaults. Naming any other replaces the defaults.
-   */
+  /** If {@code --for} names only these features, the default features are selected as well. */
   private static final Set<Feature> ADD_ON_FEATURES =
       Set.of(SENTINEL, CLUSTER, DATABASE, CLIENT_NAME, TOOLS);
 

@@ -28,7 +28,7 @@ final class KeyScan {
 
   private static final Duration LEASE_MAX = Duration.ofDays(1);
 
-  /** The longest TTL of a fill lease's key: ten times the longest lease duration. */
+  /** The longest valid TTL of a load's lease key: ten times {@link #LEASE_MAX}. */
   private static final Duration MAX_FILL_LEASE_TTL = Duration.ofDays(10);
 
   private final String address;

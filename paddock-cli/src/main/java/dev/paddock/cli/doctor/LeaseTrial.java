@@ -70,7 +70,8 @@ final class LeaseTrial {
     try {
       return primary.sync().get(key.getBytes(UTF_8)) == null;
     } catch (RedisException e) {
-      // Ignore the error: either another cluster node owns the key, or the trial will report it.
+      // Ignore the error. Either another cluster node owns the key, or acquiring the lease will
+      // fail too and be reported.
       return false;
     }
   }

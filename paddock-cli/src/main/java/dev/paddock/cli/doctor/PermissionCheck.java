@@ -19,11 +19,11 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Finds the ACL rules that a user lacks on one server. Errors from inside scripts do not name the
- * command or key, so each is tried directly. Redis checks the ACL before arguments, slots and
- * roles: probes can use invalid arguments, change nothing, and run on any node. (ACL DRYRUN would
- * need admin permissions.) A missing rule is a fault if it is required, and a warning if it is
- * optional.
+ * Finds the ACL rules that a user lacks on one server. A missing rule is a fault if it is required,
+ * and a warning if it is optional.
+ * <p>Commands and keys are probed one by one, because a script's error does not say what was
+ * denied, and ACL DRYRUN needs admin permissions. Redis checks the ACL before arguments, slots and
+ * roles, so a probe works on any node, and can use invalid arguments to avoid changing data.
  */
 final class PermissionCheck {
   /** The arguments that test each read or script command. KEY stands for an unused key. */
@@ -114,9 +114,9 @@ final class PermissionCheck {
     if (rule.startsWith("~pdk:probe:")
         || rule.startsWith("~pdk:changes:")
         || rule.contains("pdk:adopted:signal:")) {
-      // Only warn, because Paddock works without pdk:probe: keys, and only some caches need
-      // pdk:adopted:signal: keys. The pdk:changes: key matters only if the service shards PUBLISH,
-      // and then the notification check fails too.
+      // These rules are optional, so only warn. Without pdk:probe:, Paddock skips its script check
+      // on connecting. Most caches never use pdk:adopted:signal:. The pdk:changes: key pattern is
+      // needed only on Redis services that shard PUBLISH, where CacheTrial reports the failure.
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")
@@ -150,8 +150,8 @@ final class PermissionCheck {
   }
 
   /**
-   * Tries INCR on a short-lived string, because it takes no argument that could be made invalid.
-   * Returns the error, if any.
+   * Probes INCR and returns its error, or "". INCR has no argument that could be made invalid, so
+   * it runs on a temporary non-numeric value, which it cannot change.
    */
   private String probeIncr(String key) {
     if (readOnly || !sendAndGetError("set", List.of(key, "x", "PX", "60000")).isEmpty()) {

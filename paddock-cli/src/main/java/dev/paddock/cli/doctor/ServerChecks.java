@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the facts collected from servers against the needs of caches and leases. */
+/** Checks whether the servers' state and configuration are suitable for caches and locks. */
 final class ServerChecks {
   /** Leases tolerate a clock drift of up to 1%. */
   private static final double MAX_DRIFT_PPM = 10_000;
@@ -25,8 +25,8 @@ final class ServerChecks {
   private static final long TAG_SKEW_MICROS = 100_000;
 
   /**
-   * A failover takes at least this long, so a smaller clock difference cannot reorder fencing
-   * tokens.
+   * The shortest assumed failover time. Fencing tokens are based on the server's clock, so they can
+   * decrease if the new primary's clock is behind by more than the failover took.
    */
   private static final long MIN_FAILOVER_MICROS = 1_000_000;
 
@@ -74,7 +74,7 @@ final class ServerChecks {
     findings.add(finding);
   }
 
-  /** Describes how the chosen features behave without a primary, to append to advice. */
+  /** Returns sentences that tell the user how caches and locks behave without a primary. */
   String outageEffects() {
     String onCaches =
         ". Meanwhile, calls to adopted Spring caches fail unless your CacheErrorHandler lets them"
@@ -84,7 +84,8 @@ final class ServerChecks {
   }
 
   /**
-   * Adds a hint on skipping the lock checks, which run by default even if Redis is only a cache.
+   * Extends the advice with a tip on skipping the lock checks, because they run by default even if
+   * Redis is only a cache.
    */
   private String lockAdvice(String advice) {
     return usesCaches
@@ -291,8 +292,8 @@ final class ServerChecks {
   }
 
   /**
-   * Warns if caches have no maxmemory, or a server that cannot evict is 90% full. An eviction
-   * policy that can remove leases is a fault.
+   * Warns if a cache server has no maxmemory, or if a server that cannot evict is 90% full. If
+   * locks are used, any eviction policy other than noeviction is a fault.
    */
   void checkMemory(ServerInfo node) {
     String address = node.address();
@@ -353,7 +354,7 @@ final class ServerChecks {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / 1024.0 / 1024);
   }
 
-  /** Warns if the p99 of PING reaches 5% of the command timeout. Reaching all of it is a fault. */
+  /** Checks the p99 latency of PING: 5% of the command timeout is a warning, 100% a fault. */
   void checkLatency(ServerInfo node) {
     List<Long> pings = node.pingNanos();
     if (pings.isEmpty()) {
@@ -388,7 +389,6 @@ final class ServerChecks {
     }
   }
 
-  /** Warns if the server has cached more than 500 scripts. */
   void checkScripts(ServerInfo node) {
     Long cached = node.cachedScripts();
     long all = node.infoNumber("number_of_cached_scripts", -1);
@@ -529,7 +529,7 @@ final class ServerChecks {
       return "it rejoins automatically one longestLease after its start, if a client is"
           + " running and a majority votes";
     }
-    // Give advice only for connection errors, because the other messages include their own.
+    // Of the remaining errors, only connection errors need advice. The others already include it.
     return error.contains("could not be reached")
             || error.startsWith("no answer")
             || error.startsWith("not sent")

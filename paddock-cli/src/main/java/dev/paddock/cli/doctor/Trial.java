@@ -16,8 +16,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs real operations and turns their outcomes into findings. INFO alone cannot show whether
- * scripts, keys and channels are allowed.
+ * Runs real operations and turns their outcomes into findings, because INFO cannot show whether the
+ * ACL allows Paddock's scripts, keys and channels.
  */
 final class Trial {
   /** The name used in the doctor's temporary cache keys and leases. */

@@ -243,7 +243,6 @@ final class Chromium implements AutoCloseable {
     return result.get("result") instanceof Map<?, ?> value ? value.get("value") : null;
   }
 
-  /** Polls a JavaScript expression until it is true, or throws after the time limit. */
   void awaitTrue(String expression, Duration limit) throws IOException, InterruptedException {
     long start = System.nanoTime();
     while (!Boolean.TRUE.equals(evaluate(expression))) {

@@ -204,7 +204,8 @@ final class LabServer implements AutoCloseable {
         out.flush();
         lines = run.awaitEvents(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       }
-      // Close the stream first, because shutdown treats a released permit as a finished stream.
+      // Close the stream before releasing its permit, because close() stops the server as soon as
+      // all permits are free.
       out.close();
     } finally {
       streamPermits.release();
@@ -216,7 +217,7 @@ final class LabServer implements AutoCloseable {
     try {
       return last == null ? 0 : Math.max(0, Integer.parseInt(last));
     } catch (NumberFormatException e) {
-      // This server did not issue that ID, so start from the beginning.
+      // The ID is malformed, so send all events from the beginning.
       return 0;
     }
   }

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** One run of an experiment. Keeps its events for clients that connect late. Thread-safe. */
 final class Run {
   /**
-   * The number of events after which a run drops timeline events, because the page cannot draw
-   * more. One "cut" event marks the point.
+   * The number of events after which further timeline events are dropped, because the page cannot
+   * draw more. {@link #TRUNCATED_EVENT} tells the page that events are missing.
    */
   static final int MAX_EVENTS = 200_000;
 

@@ -48,11 +48,7 @@ final class RunQueue implements AutoCloseable {
     }
   }
 
-  /**
-   * Queues a run.
-   *
-   * @throws IllegalArgumentException if the plan is invalid
-   */
+  /** Queues a run, or throws {@link IllegalArgumentException} if the plan is invalid. */
   Run submit(LivePlan plan) throws FullException {
     plan.validate();
     lock.lock();
@@ -92,11 +88,12 @@ final class RunQueue implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       if (closed.get() || !run.isCancelled()) {
-        // Treat this as a shutdown even before close(), since Ctrl-C may stop the workers first.
+        // An interrupt without a cancellation means that the lab is shutting down, even if close()
+        // has not run yet: Ctrl-C may stop the workers first.
         run.endOnShutdown();
         Thread.currentThread().interrupt();
       }
-      // Otherwise only this run was canceled, and the thread continues with the next.
+      // If the user canceled only this run, the thread continues with the next run.
     } catch (RuntimeException e) {
       run.publish(error("failed: " + e));
     } finally {
@@ -117,7 +114,6 @@ final class RunQueue implements AutoCloseable {
     }
   }
 
-  /** Notifies all clients that the lab is shutting down. */
   void notifyShutdown() {
     lock.lock();
     try {

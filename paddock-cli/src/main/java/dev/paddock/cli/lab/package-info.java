@@ -4,10 +4,10 @@
  * dev.paddock.cli.demo.LiveDemo}. The page's sources are in {@code paddock-cli/web}.
  *
  * <p>The charts show every phase of an experiment, but the numbers cover only the phase that
- * decides whether it passes. The page computes when locks and leases expire, and the workers report
- * everything else. Events can therefore arrive late, a killed worker loses its last ones, and waits
- * are slightly longer than in the demo. "Lease in doubt, then renewed" means that a stalled holder
- * reported LeaseLost, but no other process took its lease.
+ * decides whether it passes. The page computes when locks and leases expire. Events that the
+ * workers send can arrive late, or be lost when a worker is killed. Sending them also makes waits
+ * slightly longer than in the demo. The label "Lease in doubt, then renewed" means that a stalled
+ * holder reported LeaseLost, but no other process took its lease.
  */
 @NullMarked
 package dev.paddock.cli.lab;

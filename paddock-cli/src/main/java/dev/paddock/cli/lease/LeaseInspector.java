@@ -37,7 +37,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Accesses leases through Paddock's store, and their keys and wait queues directly in Redis. */
+/**
+ * Inspects and releases leases through Paddock's lease store. To list leases and count their
+ * waiters, it reads Redis directly.
+ */
 final class LeaseInspector implements AutoCloseable {
   private static final int BATCH_SIZE = 1_000;
 
@@ -106,7 +109,6 @@ final class LeaseInspector implements AutoCloseable {
         inspection, countWaiters(name), address.isRedlock(), System.currentTimeMillis());
   }
 
-  /** Merges the current primary's view of a lease with that of a former primary. */
   static LeaseView merge(LeaseView current, LeaseView former) {
     return new LeaseView(
         current.inspection().beside(former.inspection()),
@@ -144,7 +146,7 @@ final class LeaseInspector implements AutoCloseable {
       try {
         return StoredForm.waiting(masters.forKey(key).sync().hget(key, queueField));
       } catch (PaddockException | RedisException e) {
-        // Ignore the error, because the lease inspection already reports it.
+        // The count is optional. If the server is down, lock.inspect() has already reported that.
         return null;
       }
     }
@@ -156,7 +158,7 @@ final class LeaseInspector implements AutoCloseable {
         int waiting = field == null || field.length == 0 ? 0 : 1;
         most = most == null ? waiting : Math.max(most, waiting);
       } catch (PaddockException | RedisException e) {
-        // The lease inspection already reports this error. Try the other servers.
+        // Skip this server. If it is down, lock.inspect() has already reported that.
         masters.disconnect(uri);
       }
     }
@@ -194,7 +196,7 @@ final class LeaseInspector implements AutoCloseable {
       for (byte[] key : batch.getKeys()) {
         StoredKey stored = StoredForm.key(key);
         byte[] own = address.isRedlock() ? key : StoredForm.leaseKey(stored.name());
-        // Ignore a key that resembles a lease but is not where Paddock would store that name.
+        // Skip keys that only look like leases: Paddock must derive the same key from the name.
         if (stored.role() == wanted && Arrays.equals(key, own)) {
           names.add(stored.name());
         }

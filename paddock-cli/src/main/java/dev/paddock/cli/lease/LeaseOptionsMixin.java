@@ -51,8 +51,8 @@ final class LeaseOptionsMixin {
   }
 
   /**
-   * Like {@link #run(Action)}, but requires a Redlock address and first passes the group to {@code
-   * first}.
+   * Like {@link #run(Action)}, but requires a Redlock address. Calls {@code first} with the Redlock
+   * group before it runs the action.
    */
   int runOnRedlock(Consumer<LettuceRedlock> first, Action work) throws InterruptedException {
     Address group = addressOptions.address();
@@ -97,7 +97,6 @@ final class LeaseOptionsMixin {
     }
   }
 
-  /** Connects to the former primary given by {@code --old-primary}. */
   LeaseInspector openOldPrimary(String uri) {
     Address old = addressOptions.parseAddress("--old-primary", uri);
     if (old.isRedlock()) {

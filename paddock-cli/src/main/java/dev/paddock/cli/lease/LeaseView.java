@@ -102,7 +102,6 @@ record LeaseView(
     };
   }
 
-  /** Returns the distinct owners across all servers. */
   List<String> owners() {
     List<String> owners = new ArrayList<>();
     for (LeaseInspection.Node node : inspection.nodes()) {
@@ -173,7 +172,6 @@ record LeaseView(
     return state.append('|').append(waiting).toString();
   }
 
-  /** Describes the waiters and holders for a one-line report. */
   String waitersAndHolders() {
     return Stream.concat(Stream.of(waitingText()), holders()).collect(Collectors.joining(", "));
   }

@@ -26,7 +26,6 @@ final class AdminCommands {
     return retry(server, console -> console.command(words));
   }
 
-  /** Like {@link #command}, but returns the reply as text. */
   static String text(RedisServerProcess server, Object... words) {
     return requireNonNull(retry(server, console -> console.text(words)));
   }

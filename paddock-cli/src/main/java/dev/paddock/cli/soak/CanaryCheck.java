@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks that the canary, a long-lived value that is never invalidated, is not reported missing. A
- * lookup during a fault must throw instead, unless the servers may have lost data. The report calls
- * this check "anchor".
+ * Checks that the canary, a long-lived value that is never invalidated, is not reported missing. If
+ * Redis fails, a lookup must throw rather than report a miss. A miss is allowed only after possible
+ * data loss or a failed put. The report calls this check "anchor".
  */
 final class CanaryCheck {
   private CanaryCheck() {}

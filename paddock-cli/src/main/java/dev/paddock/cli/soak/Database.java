@@ -212,7 +212,6 @@ final class Database implements AutoCloseable {
     }
   }
 
-  /** Like {@link #run}, but kills the process when this JVM exits. */
   private static Process runUntilJvmExit(Path log, List<String> command) {
     Process process = run(log, command);
     Runtime.getRuntime()

@@ -20,8 +20,8 @@ interface Deployment extends AutoCloseable {
   long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
 
   /**
-   * The delay before a failover is requested again: twice the time after which Sentinel and Cluster
-   * abandon one.
+   * The delay before a failover is requested again. Sentinel and Cluster abandon an unfinished
+   * failover after half this time.
    */
   long FAILOVER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -51,10 +51,7 @@ interface Deployment extends AutoCloseable {
     return processes().stream().map(RedisServerProcess::pid).toList();
   }
 
-  /**
-   * Returns the per-server proxies that all workers share, or an empty list if workers have their
-   * own.
-   */
+  /** Returns one proxy group per server if the workers share proxies, or else an empty list. */
   default List<ProxyGroup> sharedProxies() {
     return List.of();
   }
@@ -92,10 +89,7 @@ interface Deployment extends AutoCloseable {
     }
   }
 
-  /**
-   * Requests a failover until it happens, because servers may accept one and then silently abandon
-   * it.
-   */
+  /** Repeats a failover request until it takes effect, since servers may silently abandon it. */
   static void retryFailover(Runnable ask, BooleanSupplier happened) {
     long[] nextNanos = {System.nanoTime()};
     try {

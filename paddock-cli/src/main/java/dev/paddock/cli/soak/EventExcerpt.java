@@ -18,7 +18,7 @@ final class EventExcerpt {
   /** The maximum number of lines, so that the excerpt fits on one screen. */
   static final int LINES_MAX = 24;
 
-  /** The number of events to show after the violation. They reveal how pending operations ended. */
+  /** The number of events to show after the violation, to reveal how pending operations ended. */
   private static final int MAX_EVENTS_AFTER = 4;
 
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -32,9 +32,8 @@ final class EventExcerpt {
     this.violationNanos = violationNanos;
   }
 
-  /** Adds an event, unless it never happened or is too far from the violation. */
   void add(long atNanos, String what) {
-    // Long.MAX_VALUE means "never", and subtracting from it could overflow.
+    // Skip events that never happened (Long.MAX_VALUE) first, as the subtraction could overflow.
     if (atNanos != Long.MAX_VALUE && Math.abs(atNanos - violationNanos) <= WINDOW_NANOS) {
       events.add(new Event(atNanos, what));
     }

@@ -32,9 +32,7 @@ enum Fault {
   LINK_ONE_WAY(false, "link one-way"),
   /** Drops all packets to and from a primary. */
   PARTITION(true, "partition"),
-  /**
-   * Isolates a primary from the other servers, so that workers keep using it during the failover.
-   */
+  /** Cuts a primary off from the other servers, but not from the workers, which keep using it. */
   SPLIT_BRAIN(true, "split brain"),
   CLIENT_PAUSE(false, "CLIENT PAUSE"),
   CLIENT_KILL(false, "CLIENT KILL"),

@@ -83,7 +83,6 @@ final class FaultInjector {
     return all;
   }
 
-  /** Injects faults until the deadline. */
   void run(long endNanos) throws IOException, InterruptedException {
     while (remainingNanos(endNanos) > 0) {
       TimeUnit.MILLISECONDS.sleep(
@@ -130,8 +129,8 @@ final class FaultInjector {
       upcomingFaults.addAll(all);
     }
     Fault fault = upcomingFaults.poll();
-    // Near the end of the run, skip exclusive faults, which are slow. The fault is already null if
-    // this topology supports none of the selected faults.
+    // Near the end of the run, skip exclusive faults, such as failovers, because they are slow.
+    // poll() returns null only if every fault is excluded from this run.
     return fault != null
             && fault.isExclusive()
             && remainingNanos(endNanos) < MIN_NANOS_LEFT_FOR_EXCLUSIVE_FAULT
@@ -205,7 +204,7 @@ final class FaultInjector {
     return () -> workerPool.resume(slot);
   }
 
-  /** Waits briefly for the worker to start a load, because a fault during a load tests more. */
+  /** Waits briefly for the worker to start a load, so that the fault hits a lease holder. */
   private void awaitLoad(int slot) throws InterruptedException {
     long start = System.nanoTime();
     while (!workerPool.isLoading(slot) && System.nanoTime() - start < LOAD_WAIT_NANOS) {

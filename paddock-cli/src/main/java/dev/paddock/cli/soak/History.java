@@ -25,7 +25,7 @@ final class History {
   /** An invalidation that takes longer than this may have been resent after a reconnect. */
   private static final long RESEND_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** How long after a failed put the resulting invalidation may still remove the value. */
+  /** A failed put is followed by an invalidation, which may reach Redis up to this much later. */
   private static final long FAILED_PUT_INVALIDATION_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The maximum number of violations to list. Further ones are only counted. */
@@ -119,10 +119,7 @@ final class History {
     }
   }
 
-  /**
-   * Starts a period in which a server's clock is wrong, so values and leases expire at unexpected
-   * times.
-   */
+  /** Starts a period in which a wrong server clock may expire values and leases early or late. */
   OpenPeriod startClockJump(long from) {
     lock.lock();
     try {
@@ -232,8 +229,8 @@ final class History {
       if (load != null) {
         load.leaseLostNanos = lost.atNanos();
       }
-      // Let the lost lease excuse a load without a lease, because the worker may have been paused
-      // between the grant and the start of the load.
+      // Accept the lost lease as a reason for loading without a lease. If a worker is paused just
+      // after it acquires a lease, the lease can expire before the load starts.
       unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.atNanos());
       counts.merge("leasesLost", 1L, Long::sum);
     } else if (message instanceof WorkerMessage.Invalidating begins) {
@@ -286,7 +283,7 @@ final class History {
         invalidations.computeIfAbsent(message.key(), key -> new ArrayList<>());
     if (!message.acknowledged()
         || message.endNanos() - message.startNanos() > RESEND_THRESHOLD_NANOS) {
-      // Allow one more load, because the command may have run twice if its connection broke.
+      // Allow one more load, because a slow or failed invalidation may have been sent twice.
       reasons.add(
           new LoadCheck.Reason(
               "invalidated again",
@@ -464,10 +461,7 @@ final class History {
     }
   }
 
-  /**
-   * Lists a key's events around the given time. Reads that were checked earlier are no longer
-   * available.
-   */
+  /** Lists a key's events around the given time, except reads already checked and discarded. */
   private List<String> keyEvents(int key, long atNanos) {
     EventExcerpt recent = new EventExcerpt(atNanos);
     for (LoadCheck.Load load : loads.getOrDefault(key, List.of())) {

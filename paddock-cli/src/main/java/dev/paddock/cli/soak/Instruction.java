@@ -25,7 +25,7 @@ sealed interface Instruction {
    *
    * @param proxyPorts maps each server's port to this worker's proxy port; empty without proxies
    * @param sourceFile the file behind {@link SourceOfTruth}, or null to skip the cache workload
-   * @param databaseUrl the registers' database, or null to skip the register workload
+   * @param databaseUrl the database with the lock-protected counters, or null to skip that workload
    * @param pids the processes to kill if the coordinator dies
    */
   record Init(

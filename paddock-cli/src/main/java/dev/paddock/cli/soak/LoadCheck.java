@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoadCheck {
   /**
-   * How early a value may appear to expire. A process's estimate of the server's clock can be off
-   * by one round trip, which the command timeout bounds.
+   * How long before the end of its TTL a value may be reloaded. A worker's estimate of the server's
+   * clock can be off by one round trip, which takes at most the command timeout.
    */
   static final long EXPIRY_TOLERANCE_NANOS = Parameters.COMMAND_TIMEOUT.toNanos();
 
   /**
-   * The cause of an unleased load must be reported within this time before or after the load
-   * starts.
+   * A worker that loads without a lease must report a cause, such as a Redis failure, within this
+   * time before or after the load starts.
    */
   private static final long CAUSE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 

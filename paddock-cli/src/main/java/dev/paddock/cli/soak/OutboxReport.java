@@ -14,9 +14,9 @@ record OutboxReport(long seed, String database, long updates, List<Round> rounds
   static final int MIN_UPDATES = 10_000;
 
   /**
-   * One fault, and the stale keys five seconds after recovery from it.
-   *
-   * @param cleanAfterMillis when a check first ended without a stale key; null if none did in time
+   * The result of one fault. Stale keys are counted five seconds after Redis has recovered.
+   * @param cleanAfterMillis the time from recovery until the outbox cache was first seen without
+   *     stale keys, or null if that took more than five seconds
    */
   record Round(
       String fault,

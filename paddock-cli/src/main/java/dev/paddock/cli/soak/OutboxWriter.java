@@ -18,7 +18,8 @@ import org.h2.jdbcx.JdbcConnectionPool;
 import org.postgresql.ds.PGConnectionPoolDataSource;
 
 /**
- * A process of the outbox soak: updates and reads items, with default settings, until it is killed.
+ * A child process of {@link OutboxSoak} that updates and reads items until it is killed. It uses
+ * Paddock's default client and outbox settings.
  */
 final class OutboxWriter {
   static final String READY = "ready";
@@ -75,8 +76,8 @@ final class OutboxWriter {
   }
 
   /**
-   * Updates one item. Returns false if told to stop between the commit and the invalidations, where
-   * the coordinator kills this process.
+   * Updates one item and invalidates it in both caches. If instructed to stall, returns false right
+   * after the commit, so that the coordinator can kill this process before it invalidates.
    */
   private boolean write(int key) throws SQLException {
     items.outboxCache.get(key, this::load);
