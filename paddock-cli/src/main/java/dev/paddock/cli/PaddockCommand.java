@@ -61,8 +61,8 @@ public final class PaddockCommand implements Runnable {
               + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");
       System.exit(ExitCodes.USAGE);
     }
-    // Hide the library's problem logs, because the commands report store failures themselves, and
-    // the demo and the soak test cause them on purpose.
+    // Hide the messages that the library logs through its Problems class. The commands report store
+    // failures themselves, and the demo and the soak test cause such failures on purpose.
     ENGINE_LOG.setFilter(line -> !String.valueOf(line.getSourceClassName()).endsWith(".Problems"));
     System.exit(commandLine().execute(args));
   }

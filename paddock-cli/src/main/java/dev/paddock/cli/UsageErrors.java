@@ -25,7 +25,8 @@ final class UsageErrors {
       if (arg.contains("@") || arg.startsWith("--ask-password=")) {
         String value = arg.replaceFirst("^--[a-z-]+=", "");
         text = redact(text, value);
-        // Also redact each list element, because picocli's error quotes only the invalid one.
+        // Also redact each part of a comma-separated value, because picocli's message quotes only
+        // the part that is invalid.
         for (String part : value.split(",", -1)) {
           text = redact(text, part);
         }

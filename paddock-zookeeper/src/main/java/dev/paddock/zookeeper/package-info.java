@@ -9,6 +9,6 @@ package dev.paddock.zookeeper;
 import org.jspecify.annotations.NullMarked;
 
 /*
- * ZooKeeperLeaseStore describes the protocol in its comment, and SessionExpiryTracker tracks how long the
- * session is known to last.
+ * The class comment of ZooKeeperLeaseStore describes the lock protocol. SessionExpiryTracker tracks
+ * the earliest time at which the ZooKeeper session could expire.
  */

@@ -17,7 +17,7 @@ import java.util.Map;
 final class Advice {
   private static final double EULER_GAMMA = 0.5772156649;
 
-  /** Early refresh caps the load time in its formula at this fraction of the TTL. */
+  /** The early refresh formula caps its load time (delta) at this fraction of the TTL. */
   private static final double MAX_DELTA_TTL_FRACTION = 0.1;
 
   private static final double MIN_DELTA_SECONDS = 0.001;
@@ -27,7 +27,7 @@ final class Advice {
 
   private static final double BETA_MAX = 10;
 
-  /** Refreshing more than this fraction of the TTL before expiry causes too many extra loads. */
+  /** The largest fraction of the TTL that early refresh may cut off and still be worthwhile. */
   private static final double MAX_LEAD_TTL_FRACTION = 0.25;
 
   /** An adopted cache treats a key as hot once one process has had this many hits on its value. */
@@ -69,12 +69,10 @@ final class Advice {
     return 1 + others * (1 - Math.exp(-workload.rate() * workload.p50() / workload.processes()));
   }
 
-  /** Returns the time between two expiries, in seconds. */
   double expiryInterval() {
     return workload.ttl() + 1 / workload.rate() + workload.p50();
   }
 
-  /** Returns the number of callers that arrive during one load. */
   double waitersPerExpiry() {
     return workload.rate() * workload.p50();
   }
@@ -112,12 +110,12 @@ final class Advice {
     return Math.pow(fewer, workload.processes());
   }
 
-  /** Returns how many requests trigger a refresh per expiry, before the lease deduplicates them. */
+  /** Returns how many requests try to refresh the key per expiry. Only one of them loads. */
   double refreshTriggersPerExpiry(double beta) {
     if (mode != Mode.NATIVE) {
       return 1 - missProbability(beta);
     }
-    // Cap the estimate at the number of requests that arrive during the first refresh.
+    // Cap the estimate: once the first refresh has ended, no request can trigger another.
     return Math.min(loadsUnprotected(), Math.exp(workload.p50() / (clampedLoadSeconds() * beta)));
   }
 
@@ -128,8 +126,8 @@ final class Advice {
     }
     double scale = clampedLoadSeconds() * beta;
     double many = workload.rate() * scale;
-    // Add the exponential integral, because the XFetch paper's formula alone is accurate only with
-    // many requests per load.
+    // The formula in the XFetch paper on early refresh is accurate only if many requests arrive
+    // during a load. The exponential integral corrects it for low request rates.
     return scale * (Math.log(many) + EULER_GAMMA + exponentialIntegral(many));
   }
 
@@ -144,8 +142,8 @@ final class Advice {
   }
 
   /**
-   * Returns the user's beta, or else the smallest beta from 1 to 10 that prevents enough expiries.
-   * Returns 10 if none does.
+   * Returns the early refresh factor. Unless the user chose one, it is the smallest value from 1 to
+   * 10, in steps of 0.5, that meets {@link #MAX_MISS_PROBABILITY}, or 10 if none does.
    */
   double beta() {
     if (workload.beta() > 0) {
@@ -163,7 +161,7 @@ final class Advice {
         && refreshLeadTime(beta()) <= workload.ttl() * MAX_LEAD_TTL_FRACTION;
   }
 
-  /** Computes E1(x), using its power series up to 1 and its continued fraction above. */
+  /** Computes E1(x), with a power series if x is at most 1, or else a continued fraction. */
   static double exponentialIntegral(double x) {
     if (x > 700) {
       return 0;

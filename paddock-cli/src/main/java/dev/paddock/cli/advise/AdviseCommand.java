@@ -28,10 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code paddock advise}, which estimates the load that a key causes and recommends
- * cache settings.
- */
+/** Implements the {@code paddock advise} command. */
 @Command(
     name = "advise",
     versionProvider = ProgramVersion.class,

@@ -12,9 +12,9 @@ import picocli.CommandLine.TypeConversionException;
 enum Mode {
   /** Paddock's own cache. */
   NATIVE,
-  /** Spring's Redis cache or a cache-aside: no stale values, and a fixed window for refreshes. */
+  /** Spring's Redis cache or a cache-aside, which can refresh early but serves no stale value. */
   ADOPTED,
-  /** Any other shared cache: neither stale values nor early refresh. */
+  /** Any other shared cache, which supports neither stale values nor early refresh. */
   COORDINATED;
 
   String text() {

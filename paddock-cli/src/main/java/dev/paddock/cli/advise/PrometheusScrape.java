@@ -25,11 +25,7 @@ final class PrometheusScrape {
 
   private final List<Sample> samples = new ArrayList<>();
 
-  /**
-   * Reads a scrape.
-   *
-   * @throws IllegalArgumentException if a line is neither a sample nor a comment
-   */
+  /** Parses a scrape. Throws {@link IllegalArgumentException} at the first invalid line. */
   PrometheusScrape(List<String> lines) {
     Set<String> series = new HashSet<>();
     for (int i = 0; i < lines.size(); i++) {
@@ -69,7 +65,6 @@ final class PrometheusScrape {
     samples.add(sample);
   }
 
-  /** Returns the names of the caches that have a read counter. */
   Set<String> cacheNames() {
     Set<String> all = new TreeSet<>();
     for (Sample sample : samples) {
@@ -97,7 +92,7 @@ final class PrometheusScrape {
         .sum();
   }
 
-  /** Returns the process uptime in seconds, or NaN if the scrape lacks it. */
+  /** Returns the process uptime, or NaN if the scrape does not include it. */
   double uptime() {
     List<Sample> all = samples.stream().filter(s -> s.name().equals(UPTIME_METRIC)).toList();
     if (all.size() > 1) {

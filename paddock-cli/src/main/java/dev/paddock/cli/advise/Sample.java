@@ -42,7 +42,8 @@ record Sample(String name, Map<String, String> labels, double value) {
       if (label.group(2) != null) {
         labels.put(unquote(label.group(1)), unquote(label.group(2)));
       } else if (name == null) {
-        // Treat a label without a value as the metric's name. Names with dots are written that way.
+        // Treat a label without a value as the metric's name. Prometheus writes a name that
+        // contains dots inside the braces.
         name = unquote(label.group(1)).replace('.', '_');
       } else {
         throw malformed();

@@ -23,7 +23,6 @@ final class Seconds implements ITypeConverter<Double> {
     return Duration.ofNanos(Math.round(seconds * 1e9));
   }
 
-  /** Formats a duration in ms, s, min or h, depending on its length. */
   static String format(double seconds) {
     if (seconds < 1) {
       return formatNumber(seconds * 1_000) + " ms";

@@ -150,8 +150,8 @@ final class CacheInspector implements AutoCloseable {
   }
 
   /**
-   * Adds the tag's invalidation timestamp to the map, if it has one, and returns its marker's
-   * version.
+   * Reads the marker key, which records the invalidations of a tag (of the whole cache if the tag
+   * is null). Adds its timestamp, if any, to the map, and returns its version.
    */
   private long readMarker(
       Map<String, Long> invalidationTimes, byte[] namespace, @Nullable String tag)

@@ -54,7 +54,7 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class CacheInvalidateCommand implements Callable<Integer> {
-  /** The default number of keys to scan to find out what kind of cache this is. */
+  /** The default number of keys to scan on each master to find out the kind of cache. */
   private static final long DEFAULT_SCAN_KEYS = 200_000;
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
@@ -134,9 +134,9 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   enum Outcome {
     INVALIDATED,
     MADE_STALE,
-    /** An invalidation timestamp was set, but it is unknown whether the cache checks it. */
+    /** An invalidation timestamp was set, but it has no effect unless the cache uses tagLag. */
     BARRIER_RAISED,
-    /** No value of Paddock's matched the request. */
+    /** No value that Paddock wrote was found for the key or cache. */
     NOTHING_STORED,
     /** The values belong to Spring's RedisCacheManager, so nothing was changed. */
     SPRING_CACHE,
@@ -149,7 +149,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
    * The JSON output.
    *
    * @param cache the cache name, including the prefix
-   * @param deleted the number of values deleted, or null without {@code --delete}
+   * @param deleted the number of values deleted, or null if no {@code --delete} was carried out
    * @param text the message that is printed without {@code --json}
    */
   record Report(
@@ -285,7 +285,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     CacheScanner keys = inspector.scanner(options.prefix(), cache);
     CacheScanner.Sample sample =
         keys.sample(null, scanKeys == null ? DEFAULT_SCAN_KEYS : scanKeys, terminal);
-    // Require a complete scan, as a partial one could miss values in Paddock's own format.
+    // Refuse only after a complete scan, because a partial scan could have missed Paddock's values.
     if (sample.hasOnlySpringValues() && sample.complete()) {
       return reportSpringCache(terminal, sample);
     }

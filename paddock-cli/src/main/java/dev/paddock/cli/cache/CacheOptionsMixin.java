@@ -36,9 +36,7 @@ final class CacheOptionsMixin {
     int run(CacheInspector inspector, Terminal terminal) throws InterruptedException;
   }
 
-  /**
-   * Connects, runs the action and returns its exit code. Prints Redis errors instead of throwing.
-   */
+  /** Connects, runs the action and returns its exit code. Catches and prints Redis errors. */
   int run(Action work) throws InterruptedException {
     if (spec == null) {
       throw new IllegalStateException("no command line");

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds and deletes the values of one cache by running SCAN on each master. */
 final class CacheScanner {
-  /** The number of keys that read-only commands scan to explain why they find no value. */
+  /** The number of keys that {@code cache show} and {@code cache watch} sample on each master. */
   static final long QUICK_SCAN_KEYS = 50_000;
 
   private static final int BATCH_SIZE = 1_000;
@@ -200,7 +200,7 @@ final class CacheScanner {
     for (int i = 0; i + cacheNameWithColon.length <= key.length; i++) {
       if (startsWith(key, i, cacheNameWithColon)) {
         String before = new String(key, 0, i, UTF_8);
-        // Reject a match that follows a letter or digit, as it is the end of another cache's name.
+        // Ignore the cache name if it is only the end of a longer name, as "posts" in "reposts".
         boolean whole = i == 0 || !Character.isLetterOrDigit(before.charAt(before.length() - 1));
         return whole && !before.equals(prefix) ? before : null;
       }
@@ -231,8 +231,9 @@ final class CacheScanner {
 
   /**
    * The values that {@link #delete} would remove.
-   *
-   * @param withColons values that might belong to another cache, whose prefix is this cache's name
+   * @param withColons the values whose cache key contains a colon. They may belong to another
+   *     cache: {@code shop:posts:1} could be in the cache "shop", or in "posts" with the prefix
+   *     "shop:".
    */
   record DeletionPreview(ValueCounter all, ValueCounter withColons) {}
 
@@ -263,7 +264,7 @@ final class CacheScanner {
   /**
    * The result of {@link #delete}.
    *
-   * @param loads the number of loads or hold-offs canceled for keys that had no value
+   * @param loads the number of invalidated keys that had a lease record but no value
    * @param foreign the number of keys skipped because Paddock did not write them
    * @param complete whether every key was scanned
    */
@@ -280,8 +281,8 @@ final class CacheScanner {
       for (StatefulRedisConnection<byte[], byte[]> master : masters.all()) {
         long began = RawCommands.timeMicros(master) / 1_000;
         complete &= delete(master, limit, Long.MAX_VALUE, counts, terminal);
-        // Scan again for values that loads stored during the first scan, after the cursor had
-        // passed the value's key but before it reached the lease's key.
+        // Scan again, because the first scan can miss a load: the cursor passes the value's key
+        // while it is still absent, and the load ends before the cursor reaches its lease key.
         complete &= delete(master, limit, began, counts, terminal);
       }
     } catch (PaddockException | RedisException e) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of a cached value, its fill lease and its tags.
  *
  * @param bytes the stored size, including the header
- * @param ttlMillis the remaining TTL, or -1 if the key has none
+ * @param ttlMillis the remaining TTL, or a negative number if the key is missing or has no TTL
  * @param leaseIsForeign whether the lease's key holds something other than a lease
  * @param invalidationTimes the invalidation timestamp of each tag in server milliseconds; the empty
  *     tag stands for the whole cache
@@ -92,9 +92,7 @@ record ValueView(
     };
   }
 
-  /**
-   * Returns the tags that have invalidated the value. The empty tag means the cache was cleared.
-   */
+  /** Returns the value's invalidated tags. The empty tag stands for the whole cache. */
   List<String> invalidatedTags() {
     StoredEntry entry = entry();
     if (entry == null) {
@@ -130,7 +128,8 @@ record ValueView(
         state() == State.FRESH
             ? "fresh for another " + formatMillis(soft - nowMillis)
             : "stale for " + formatMillis(nowMillis - soft);
-    // Add a caveat if the entry has no tags: only caches with tagLag honor these invalidations.
+    // Add a caveat if the value has no tags. Only a cache with tagLag checks invalidation
+    // timestamps, and without tags it is unknown whether this cache uses tagLag.
     String caveat =
         entry.tags().isEmpty() ? " if the cache uses tagLag; otherwise it is still served" : "";
     return what

@@ -12,7 +12,7 @@ interface CacheReader {
   @Nullable Leaderboard read(CacheSpec spec, Deadline deadline) throws Exception;
 
   interface Deadline {
-    /** Returns false once the caller has timed out or the round has ended. */
+    /** Returns false once the caller has timed out or the round has been stopped. */
     boolean hasTimeLeft();
   }
 

@@ -146,8 +146,8 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
   private record Kill(int process, long deadMicros, ColdStartStats.Permits permits) {}
 
   /**
-   * Kills the process with the most permits and measures how soon they are reused. Blocked loads
-   * hold every permit, so each new load proves that one was freed.
+   * Kills the process with the most permits and measures how soon other processes reuse them. All
+   * permits are held by blocked loads, so a new load can start only with a killed process's permit.
    */
   private static Kill killBusiestProcess(ExperimentContext context, CacheSpec spec, Round round)
       throws InterruptedException {
@@ -171,10 +171,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     return new Kill(victim, deadMicros, new ColdStartStats.Permits(permits, millis));
   }
 
-  /**
-   * Checks the conditions that must hold on any machine. A missed timing target does not fail the
-   * run.
-   */
+  /** Checks concurrency, fairness and answers. A missed timing target does not fail the run. */
   Verdict evaluate(List<Load> loads, int unanswered, ColdStartStats stats) {
     int most = Statistics.peakConcurrency(loads);
     boolean met =

@@ -12,11 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The extra results of a cold-start experiment. The components are JSON properties.
- *
- * @param loadsPerSecond from the start of the first load to the end of the last
- * @param throughputPercent the same, as a percentage of what the limit allows
- * @param leastSharePercent the fewest loads that a process started while all still had keys to
- *     load, as a percentage of an equal share
+ * @param loadsPerSecond the average rate from the start of the first load to the end of the last
+ * @param throughputPercent that rate, as a percentage of the rate that the load limit allows
+ * @param leastSharePercent measures fairness between processes; see {@link #leastShare}
  * @param killed the permits of the killed process; null if none was killed
  * @param missedTarget the timing target that was missed; null if none was
  */
@@ -48,18 +46,10 @@ record ColdStartStats(
           + HANDOVER_MILLIS
           + " ms";
 
-  /**
-   * The permits of a killed process.
-   *
-   * @param permits how many it held
-   * @param returnMillis from the kill until other processes were using all of them
-   */
+  /** How many permits a killed process held, and how long it took until all were in use again. */
   record Permits(int permits, long returnMillis) {}
 
-  /**
-   * Computes the statistics from the loads of the surviving processes, of which there are {@code
-   * processes}.
-   */
+  /** Computes the statistics. {@code loads} and {@code processes} exclude a killed process. */
   static ColdStartStats of(
       ColdStart.Variant variant, List<Load> loads, int processes, @Nullable Permits killed) {
     long first = loads.stream().mapToLong(Load::beganMicros).min().orElse(0);
@@ -76,8 +66,8 @@ record ColdStartStats(
   }
 
   /**
-   * Returns the least-served process's loads as a percentage of an equal share. Counts only until
-   * the first process finishes, because the others always catch up after that.
+   * Returns the fewest loads that any process started, as a percentage of the average. Counts only
+   * until one process starts its last load, because all processes end with the same total.
    */
   private static long leastShare(List<Load> loads, int processes) {
     Collection<List<Load>> byProcess =

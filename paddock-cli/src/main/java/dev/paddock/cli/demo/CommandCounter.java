@@ -50,7 +50,10 @@ final class CommandCounter implements AutoCloseable {
   private long count;
   private long lastMarker;
 
-  /** A monitored server, and the number of the last ECHO from this counter seen in its output. */
+  /**
+   * A monitored server. The counter sends it numbered ECHO commands (markers). Once a marker
+   * appears in the MONITOR output, all earlier commands have been counted.
+   */
   private static final class MonitoredServer {
     final Monitor monitor;
     long lastMarkerSeen;
@@ -213,7 +216,7 @@ final class CommandCounter implements AutoCloseable {
 
   /**
    * Like {@link #awaitCount()}, but tolerates the loss of the killed server (host:port). Returns
-   * null if another server also disconnected, which happens when Sentinel promotes it.
+   * null if another server also disconnected, as a replica does when Sentinel promotes it.
    */
   @Nullable Long awaitCountAfterKill(String killed) throws InterruptedException {
     return Set.of(killed).containsAll(awaitMonitorOutput()) ? count() : null;

@@ -17,10 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A user-defined experiment that combines any read strategy with one fault.
- *
- * <p>Every strategy must meet the same ideal: one load plus any that the fault makes necessary, an
- * answer for every surviving caller, and no invalidated values. Some hand-written recipes fail
- * because they never promised that much.
+ * <p>All caching strategies are judged by the same rules: one load plus any that the fault makes
+ * necessary, an answer for every surviving caller, and no invalidated values. Some hand-written
+ * recipes fail because they were not designed to guarantee all of this.
  */
 record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
   static final String NAME = "free";
@@ -190,9 +189,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
     }
   }
 
-  /**
-   * Describes the clock offset that the server itself reports, so that a failed jump is visible.
-   */
+  /** Describes the offset of the server's TIME, which shows whether its clock really jumped. */
   private static String describeClockOffset(ExperimentContext context) {
     long seconds = Long.parseLong(context.redis().time().get(0));
     return "now " + (seconds - TimeUnit.MICROSECONDS.toSeconds(WallClock.micros())) + " s ahead";
@@ -241,7 +238,8 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
         readResults,
         isLockOnly() ? 0 : old,
         commands,
-        // Report process stalls only for Paddock, as they do not excuse a hand-written recipe.
+        // Report stalls only for Paddock. The demo retries a run that failed during a stall, but a
+        // stall does not excuse the failure of a hand-written recipe.
         strategy.isPaddock() ? result.longestStallMillis() : 0,
         isLockOnly()
             ? Verdicts.customLock(loads)

@@ -24,10 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class Demo implements AutoCloseable {
   private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(2);
 
-  /** The timeline event that starts a run. The lab discards earlier events. */
+  /** The timeline event that starts a run. The lab (the web UI) discards earlier events. */
   static final String RUN_STARTED = "Begun";
 
-  /** The maximum number of attempts in {@link #runWithStallRetries}. */
   private static final int MAX_ATTEMPTS = 5;
 
   private volatile Settings settings;
@@ -45,7 +44,7 @@ final class Demo implements AutoCloseable {
   private volatile @Nullable WorkerPool poolToKill;
   private List<WarmUp> warmUps = List.of();
 
-  /** The number of lab runs so far, which makes their cache names unique. */
+  /** The number of runs that {@link LiveDemo} has started. It keeps cache names unique. */
   private int runCount;
 
   Demo(Settings settings, Duration timeout, PrintStream progress) {
@@ -235,9 +234,9 @@ final class Demo implements AutoCloseable {
   }
 
   /**
-   * Runs an experiment, and retries it if a stall may have caused it to fail. A stalled process
-   * rightly loses its lease, and late callers find the value already loaded, so such a run proves
-   * nothing.
+   * Runs an experiment, and retries it if it may have failed only because a worker stalled. Such a
+   * failure proves nothing: a stalled worker is expected to lose its lease, and callers that start
+   * late cause no stampede because the value is already loaded.
    */
   private RunResult runWithStallRetries(Experiment experiment, int repetition)
       throws IOException, InterruptedException {
@@ -278,7 +277,7 @@ final class Demo implements AutoCloseable {
       if (Thread.interrupted() || Shutdown.isImminent()) {
         throw new InterruptedException("the demo is shutting down");
       }
-      // The workers are in an unknown state, so replace them.
+      // Kill the workers, because their state is unknown. The next run starts new ones.
       pool.killAllWithoutWaiting();
       return RunResult.aborted(String.valueOf(e.getMessage()));
     }
@@ -330,8 +329,8 @@ final class Demo implements AutoCloseable {
   }
 
   /**
-   * Kills the workers at JVM shutdown. Only a user-supplied Redis needs further cleanup, because
-   * the demo's own servers have their own shutdown hooks.
+   * Kills the workers at JVM shutdown, and removes the demo's keys from a user-supplied Redis.
+   * Servers that the demo started are stopped by their own shutdown hooks.
    */
   private void closeAtExit() {
     WorkerPool workers = poolToKill;

@@ -73,7 +73,7 @@ public final class DemoCommand implements Callable<Integer> {
   /** The fixed part of an experiment's timeout, enough for a very busy machine. */
   private static final Duration BASE_TIMEOUT = Duration.ofSeconds(60);
 
-  /** The part of an experiment's timeout that scales with the load time, as a multiple of it. */
+  /** An experiment's timeout is {@link #BASE_TIMEOUT} plus this many load times. */
   private static final int TIMEOUT_IN_LOAD_TIMES = 30;
 
   @Spec private @Nullable CommandSpec spec;
@@ -225,7 +225,6 @@ public final class DemoCommand implements Callable<Integer> {
     return 1;
   }
 
-  /** Validates the options and converts them to settings. */
   Settings settings() {
     int processCount = parseInt("--processes", processes, 2, 8);
     int callerCount = parseInt("--callers", callers, MIN_CALLERS, 200);
@@ -268,7 +267,7 @@ public final class DemoCommand implements Callable<Integer> {
     return found;
   }
 
-  /** Validates {@code --only} and returns the selected experiments in catalog order. */
+  /** Validates {@code --only} and returns the selected experiments in the order to run them. */
   List<Experiment> experiments() {
     List<String> names = selectedNames.stream().map(String::strip).toList();
     for (String name : names) {

@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
-/** Thrown when an experiment cannot finish because a step failed or timed out. */
+/** Thrown when a step of the demo's setup or of an experiment fails or times out. */
 final class DemoException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -19,8 +19,8 @@ interface Experiment {
   String expectedOutcome(Settings settings);
 
   /**
-   * Returns the supported topologies. Only experiments that support all of them run on a
-   * user-supplied Redis, where the demo must not inject faults.
+   * Returns the supported topologies. An experiment that injects server faults must not list all of
+   * them, because experiments that list all of them also run on a user-supplied Redis.
    */
   default Set<Topology> topologies() {
     return EnumSet.allOf(Topology.class);
@@ -28,11 +28,7 @@ interface Experiment {
 
   Set<Strategy> strategies();
 
-  /**
-   * Runs the experiment once.
-   *
-   * @throws DemoException if a step fails or times out
-   */
+  /** Runs the experiment once. Throws {@link DemoException} if a step fails or times out. */
   RunResult run(ExperimentContext context) throws IOException, InterruptedException;
 
   /** Returns whether the experiment ignores the chosen callers, load time and lease. */
@@ -51,13 +47,13 @@ interface Experiment {
 
   /**
    * Returns whether the limit on source connections applies. By default it applies only to stampede
-   * experiments, because it would hide the overlapping loads that others look for.
+   * experiments, because it would hide the overlapping loads that other experiments detect.
    */
   default boolean usesConnectionLimit() {
     return workload() == Workload.STAMPEDE;
   }
 
-  /** Returns the workload, under whose heading the result is shown. */
+  /** Returns the kind of workload, by which the report groups its rows. */
   default Workload workload() {
     return strategies().isEmpty() ? Workload.LEASES : Workload.FAULTS;
   }

@@ -40,7 +40,7 @@ final class ExperimentContext {
    * Creates the context for one run.
    *
    * @param servers null if the user supplied the Redis
-   * @param commandCounter null if commands cannot be counted
+   * @param commandCounter null if commands are not counted
    * @param cacheNameSuffix makes the cache names unique to this run
    */
   ExperimentContext(
@@ -172,7 +172,6 @@ final class ExperimentContext {
     configureLoads(false, false, false, true);
   }
 
-  /** Unblocks all loads except those with the given versions. */
   void unblockLoads(Long... exceptVersions) {
     broadcast(new Instruction.UnblockLoads(List.of(exceptVersions)));
   }
@@ -273,14 +272,13 @@ final class ExperimentContext {
     return journal.findAll(WorkerMessage.Invalidated.class, r -> r.cacheName().equals(spec.name()));
   }
 
-  /** Notifies all workers that an invalidation has completed. */
   void announceInvalidation(WorkerMessage.Invalidated invalidated) {
     broadcast(new Instruction.InvalidationReturned(invalidated.beganMicros()));
   }
 
   /**
-   * Asks a worker for the stored version: 0 if there is none, or {@link
-   * WorkerMessage.StoredVersion#UNREACHABLE}.
+   * Asks a worker for the version of the cached value. Returns 0 if no value is cached, or {@link
+   * WorkerMessage.StoredVersion#UNREACHABLE} if the worker cannot reach Redis.
    */
   long storedVersion(int process, CacheSpec spec) throws InterruptedException {
     int before = storedVersions(spec).size();
@@ -330,9 +328,7 @@ final class ExperimentContext {
         r -> r.cacheName().equals(spec.name()) && r.version() == version);
   }
 
-  /**
-   * Waits for {@code number} attempts to store a loaded value, and returns their outcomes in order.
-   */
+  /** Waits for at least {@code number} fill attempts, and returns all outcomes in order. */
   List<String> awaitFills(CacheSpec spec, int number) throws InterruptedException {
     return journal.await(
         "fill number " + number,

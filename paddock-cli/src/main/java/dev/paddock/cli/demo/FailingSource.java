@@ -100,7 +100,7 @@ final class FailingSource implements Experiment {
             COOL_DOWN_MILLIS));
   }
 
-  /** Sleeps for twice the failure backoff, which starts only when the failure reaches Redis. */
+  /** Waits out the failure backoff, with a margin because the backoff may not have begun yet. */
   private static void awaitCoolDown() throws InterruptedException {
     TimeUnit.MILLISECONDS.sleep(2 * COOL_DOWN_MILLIS);
   }

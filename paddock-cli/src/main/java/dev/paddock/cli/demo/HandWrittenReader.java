@@ -18,9 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Hand-written cache-aside and locking recipes, as they are commonly written, including their bugs.
- */
+/** Cache-aside and locking recipes as they are commonly written by hand, bugs included. */
 abstract class HandWrittenReader implements CacheReader {
   private static final long POLL_MILLIS = 40;
 

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class Journal {
-  /** A message and the number of the process that sent it. */
   record Entry(int process, WorkerMessage message) {}
 
   /** The process number used for the coordinator's own events. */
@@ -45,7 +44,6 @@ final class Journal {
     this.watcher = watcher;
   }
 
-  /** Clears the journal and calls {@link #startPhase}. */
   void reset(String phase, Duration limit) {
     lock.lock();
     try {
@@ -94,7 +92,8 @@ final class Journal {
       watcher.accept(new Entry(process, message));
     }
     if (message instanceof WorkerMessage.TimelineEvent) {
-      // Do not store the frequent timeline events: each new entry makes waiters rescan the journal.
+      // Do not store timeline events. They are frequent, and each stored entry makes the threads in
+      // await() search the whole journal again.
       return;
     }
     lock.lock();
@@ -165,7 +164,6 @@ final class Journal {
     }
   }
 
-  /** Throws a {@link DemoException} if a process has failed or the time limit has passed. */
   void throwIfFailedOrTimedOut(String what) {
     lock.lock();
     try {

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code progress}, {@code error}: a message for the user.
  * </ul>
  *
- * <p>The next run reuses the servers and workers if it needs the same topology. Not thread-safe.
+ * <p>The next run reuses the servers and workers if it needs the same kind of servers. Not
+ * thread-safe.
  */
 public final class LiveDemo implements AutoCloseable {
   private final PrintStream progress = new PrintStream(new ProgressStream(), true, UTF_8);

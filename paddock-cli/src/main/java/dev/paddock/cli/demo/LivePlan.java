@@ -33,10 +33,7 @@ public record LivePlan(
     @Nullable String fault,
     @Nullable Integer sourceConnections) {
 
-  /**
-   * Throws an {@link IllegalArgumentException} that lists the allowed values if the plan is
-   * invalid.
-   */
+  /** Throws an {@link IllegalArgumentException} if the plan is invalid. */
   public void validate() {
     checkRange("processes", processes, 2, 8);
     checkRange("callers", callers, 5, 200);

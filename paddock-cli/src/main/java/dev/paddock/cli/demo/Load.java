@@ -8,7 +8,8 @@ package dev.paddock.cli.demo;
  * One query of the simulated database.
  *
  * @param version the version of the value that it produced
- * @param requestedMicros when its caller requested the lock, or the load itself if there is no lock
+ * @param requestedMicros when the caller asked for the load. In the lock-only strategies, it is
+ *     when the caller asked for the lock.
  * @param endedMicros when it ended or its process was killed
  */
 record Load(

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Redis servers that the demo started itself, and so may inject faults into. */
+/** Redis servers that the demo started itself. Only these may have faults injected. */
 interface LocalServers extends AutoCloseable {
   interface WithFailover extends LocalServers {
     /** Kills the key's primary with SIGKILL and returns its host and port. */
@@ -28,10 +28,7 @@ interface LocalServers extends AutoCloseable {
   }
 
   interface WithSlots extends LocalServers {
-    /**
-     * Migrates the key's slot to another master, and returns how many milliseconds its keys took to
-     * move.
-     */
+    /** Migrates the key's slot to another master. Returns the milliseconds spent moving keys. */
     long moveSlot(String key);
 
     /** Returns whether the key exists on the target of the last migration. */

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * difference.
  */
 final class LockContention implements Experiment {
-  /** The duration of the experiment, as a multiple of the load time. */
   static final int DURATION_IN_LOAD_TIMES = 15;
 
   private final String name;

@@ -29,8 +29,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams one server's MONITOR output. Lettuce does not support MONITOR, so it only handles TLS and
- * authentication, and a Netty handler intercepts the output.
+ * Streams one server's MONITOR output. Lettuce opens the connection, with TLS and authentication,
+ * but cannot read that output, so a Netty handler intercepts it.
  */
 final class Monitor implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -47,7 +47,7 @@ final class Monitor implements AutoCloseable {
     client =
         RedisClient.create(
             shared.resources, RedisURI.builder(uri).withTimeout(CONNECT_TIMEOUT).build());
-    // Disable reconnects, because a new connection would silently stop monitoring.
+    // Disable reconnects: a new connection would not run MONITOR, and would silently miss commands.
     client.setOptions(ClientOptions.builder().autoReconnect(false).build());
     try {
       markerConnection = client.connect().sync();
@@ -119,7 +119,7 @@ final class Monitor implements AutoCloseable {
     }
   }
 
-  /** Passes the reply to MONITOR on to Lettuce, and intercepts all later lines. */
+  /** Lets Lettuce receive the first reply to MONITOR, and intercepts all later lines. */
   private static final class OutputHandler extends ChannelInboundHandlerAdapter {
     private final Consumer<String> lines;
     private final Runnable onClose;

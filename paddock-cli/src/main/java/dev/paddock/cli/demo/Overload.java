@@ -90,10 +90,7 @@ record Overload(boolean control) implements SteadyTraffic {
         evaluate(loads, result.readResults(), resumedMicros, endMicros));
   }
 
-  /**
-   * Completes or times out the blocked loads as the simulated source dictates, until the round
-   * ends.
-   */
+  /** Ends each blocked load when {@link SaturatingSource} says so, until the round is over. */
   private static void simulateSource(
       ExperimentContext context, CacheSpec spec, Round round, long resumedMicros)
       throws InterruptedException {

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads through Paddock's {@link CacheAside}, which waits as {@code @Cacheable} methods do. */
+/** Reads through {@link CacheAside}, whose callers wait as with {@code @Cacheable}. */
 final class PaddockAsideReader implements CacheReader {
   private static final Duration TIME_TO_LIVE = Duration.ofMillis(CacheSpec.TIME_TO_LIVE_MILLIS);
 

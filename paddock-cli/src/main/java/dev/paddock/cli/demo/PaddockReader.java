@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads through Paddock's public cache API. */
 final class PaddockReader implements CacheReader {
   /**
-   * The limit for waits and loads. It is far longer than either should take, so that a stuck caller
-   * shows up as a long wait.
+   * The caches' {@code maxWait} and {@code maxLoadTime}. It is very long, so that a stuck caller
+   * shows up in the results as a long wait instead of timing out early.
    */
   private static final Duration LONG_TIMEOUT = Duration.ofSeconds(50);
 
@@ -59,7 +59,7 @@ final class PaddockReader implements CacheReader {
     return new PaddockReader(paddock, database, prefix, caches, Strategy.PADDOCK_SHORT_WAIT);
   }
 
-  /** Returns a view of the same caches that reads by another strategy. */
+  /** Returns a reader that shares this reader's caches but uses another strategy. */
   PaddockReader withStrategy(Strategy other) {
     return new PaddockReader(paddock, database, prefix, caches, other);
   }

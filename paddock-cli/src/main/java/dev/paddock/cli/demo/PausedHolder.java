@@ -11,9 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An experiment that pauses the loading process until another takes over its lease. The paused
- * process then resumes and tries to store its value, once after the newer value is stored and once
- * before.
+ * An experiment that pauses the loading process until another process takes over its lease. The
+ * paused process then resumes and tries to store its value. Both orders are tested: the new holder
+ * stores its value first, or the resumed process does.
  */
 final class PausedHolder implements Experiment {
   @Override

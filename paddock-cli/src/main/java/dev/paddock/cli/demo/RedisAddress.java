@@ -38,10 +38,7 @@ final class RedisAddress {
     Paddock.connect(uri).close();
   }
 
-  /**
-   * Waits for a server that the demo started. A timeout can only mean that the machine is
-   * overloaded.
-   */
+  /** Waits until a server that the demo started accepts connections. */
   static void awaitLocalServer(String uri, Duration limit) {
     try {
       Paddock.newBuilder().store(uri).connectTimeout(limit).build().close();

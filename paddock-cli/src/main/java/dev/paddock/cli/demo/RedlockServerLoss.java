@@ -49,10 +49,6 @@ final class RedlockServerLoss implements Experiment {
         + " ms";
   }
 
-  /**
-   * Returns the time allowed for a failing acquire: two command timeouts plus slack for a busy
-   * machine.
-   */
   private static long maxFailedAcquireMillis() {
     return 2 * COMMAND_TIMEOUT.toMillis() + Verdicts.SLACK_MILLIS;
   }

@@ -10,15 +10,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A source that divides its capacity among all running queries, so that enough of them make each
- * other time out. It has no clock of its own.
+ * A simulated database that divides its capacity among all running queries. If too many run
+ * concurrently, all of them time out. Time passes only through {@link #advanceTo}.
  */
 final class SaturatingSource {
   private final long workMicros;
   private final long timeoutMicros;
   private final long stalledUntilMicros;
 
-  /** The microseconds of work completed for each running query. */
   private final Map<Load, Long> running = new LinkedHashMap<>();
 
   private long nowMicros;
@@ -39,7 +38,7 @@ final class SaturatingSource {
     running.put(query, 0L);
   }
 
-  /** Advances to an instant, and returns the queries that have ended by then. */
+  /** Advances the simulated time, and returns the queries that have finished or timed out. */
   List<Instruction.EndLoad> advanceTo(long micros) {
     List<Instruction.EndLoad> ended = new ArrayList<>();
     int sharing = running.size();

@@ -129,10 +129,6 @@ final class SimulatedDatabase {
     return load(spec, WallClock.micros());
   }
 
-  /**
-   * Runs the query. {@code requestedMicros} is when the caller asked for its lock, or else for this
-   * load.
-   */
   Leaderboard load(CacheSpec spec, long requestedMicros)
       throws QueryException, InterruptedException {
     takeConnection();
@@ -212,10 +208,7 @@ final class SimulatedDatabase {
     }
   }
 
-  /**
-   * Waits while the load is blocked. Returns the instruction that ended it, or null to run it
-   * normally.
-   */
+  /** Waits while the load is blocked. Returns the instruction to end the load, if one arrived. */
   private Instruction.@Nullable EndLoad awaitUnblocked(long version) throws InterruptedException {
     lock.lock();
     try {

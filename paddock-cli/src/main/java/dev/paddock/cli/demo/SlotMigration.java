@@ -67,8 +67,8 @@ final class SlotMigration implements Experiment {
     List<Load> loads = context.loads(spec);
     int other = (load.process() + 1) % settings.processes();
     boolean stored = context.storedVersion(other, spec) == loads.get(loads.size() - 1).version();
-    // Count the migration as a stall: the lease cannot be renewed while its key and the value's key
-    // are on different masters.
+    // Count the migration as a stall (time without Redis), because the lease cannot be renewed
+    // while the lease key and the value key are on different masters.
     long stallMillis =
         Math.max(moveMillis, Math.max(first.longestStallMillis(), second.longestStallMillis()));
     return RunResult.of(

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the longest time that this process could not reach Redis, by polling a missing key.
- * Losing a lease during such a stall is correct behavior.
+ * Measures the longest time that this process could not reach Redis, by polling a missing key. The
+ * demo uses this to recognize runs that lost a lease only because the process stalled.
  *
  * <p>The probe uses Paddock's own connection and the same slot as the experiment's key, because
  * cluster masters fail independently.

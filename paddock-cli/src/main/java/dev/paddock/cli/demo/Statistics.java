@@ -97,8 +97,8 @@ final class Statistics {
   }
 
   /**
-   * Counts the reads that returned an invalidated value: its load began before an invalidation that
-   * had completed when the read started.
+   * Counts the reads that returned an invalidated value. A read counts if it started after an
+   * invalidation had completed, but returned a value whose load began before that invalidation.
    */
   static int countOutdated(
       Collection<WorkerMessage.ReadResult> readResults,

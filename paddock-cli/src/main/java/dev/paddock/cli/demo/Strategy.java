@@ -11,7 +11,6 @@ enum Strategy {
   IN_PROCESS,
   /** Locks with EXISTS followed by SET. */
   CHECK_THEN_SET,
-  /** Locks with SETNX followed by EXPIRE. */
   SETNX_THEN_EXPIRE,
   /** Cache-aside under a SET NX PX lock, released by compare-and-delete. */
   RECIPE,
@@ -25,7 +24,7 @@ enum Strategy {
   PADDOCK_FRESH,
   /** Paddock; callers accept a stale value. */
   PADDOCK_STALE,
-  /** Paddock; callers wait for one lease duration, then get an exception with a retry time. */
+  /** Paddock; a wait that exceeds one lease duration ends in an exception with a retry time. */
   PADDOCK_SHORT_WAIT,
   /** Paddock; values expire within seconds. */
   PADDOCK_SHORT_TTL,

@@ -13,8 +13,8 @@ final class TimelineEvents {
   private TimelineEvents() {}
 
   /**
-   * Converts a cache event. Returns null if the timeline omits it (such as a hit) or gets it from
-   * the loader instead.
+   * Converts a cache event to a timeline event. Returns null for events that are not shown, such as
+   * hits, and for loads, which {@link SimulatedDatabase} reports itself.
    */
   static WorkerMessage.@Nullable TimelineEvent of(CacheEvent event, long atMicros) {
     if (event instanceof CacheEvent.LeaseGranted granted) {
