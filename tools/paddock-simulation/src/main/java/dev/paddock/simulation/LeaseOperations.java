@@ -110,7 +110,7 @@ final class LeaseOperations {
     return granted;
   }
 
-  /** Tries once. The lease is renewed, so that it outlasts the other processes' attempts. */
+  /** Tries once to acquire a lease, which is renewed to outlast the other processes' attempts. */
   CompletableFuture<Optional<Lease>> acquireWithoutWaiting(LeaseProcess process) {
     return acquire(process, LeaseOptions.defaults().leaseTime(MAX_LEASE_TIME).renewUntilReleased());
   }

@@ -70,7 +70,6 @@ final class LeaseProcess {
     return requireNonNull(lock);
   }
 
-  /** Returns the connection to the fenced register. The process must be open. */
   ProcessConnection registerConnection() {
     return requireNonNull(registerConnection);
   }

@@ -56,7 +56,6 @@ final class LeaseRules {
     holder = null;
   }
 
-  /** Returns the owner that this server has stored, or an empty string. */
   String holderNow() {
     KeyState state = server.state(key);
     return state == null ? "" : state.fields().getOrDefault("o", "");

@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class LeaseServers {
   static final int REDLOCK_NODES = 3;
 
-  /** The name of the only lock. */
   static final String NAME = "job";
 
   /** The longest lease that a process may ask for. */
@@ -41,7 +40,7 @@ final class LeaseServers {
   private static final StoreKey EPOCH = StoreKey.of("pdk:{redlock}:e");
   static final StoreKey COUNTERS = StoreKey.of("pdk:{redlock}:c");
 
-  /** The Redlock token counters that are simulated: the lock's own, and a sample of the 1,024. */
+  /** The simulated subset of Redlock's 1,024 fencing token counters. The lock uses number 858. */
   static final Set<String> BUCKETS = Set.of("858", "0", "1", "2", "500", "1023");
 
   final boolean redlock;
@@ -54,7 +53,6 @@ final class LeaseServers {
 
   private final Map<String, Long> releaseDelays = new HashMap<>();
 
-  /** Uses the world's first {@code nodes} servers. */
   LeaseServers(World world, boolean redlock, int nodes) {
     this.world = world;
     this.redlock = redlock;
@@ -91,7 +89,6 @@ final class LeaseServers {
     }
   }
 
-  /** Opens a process's store, with one new connection to each server. */
   CompletionStage<? extends LeaseStore> openStore(
       Function<InMemoryRedis, ProcessConnection> connect, Machine machine, StoreOptions options) {
     if (!redlock) {
@@ -166,9 +163,7 @@ final class LeaseServers {
     }
   }
 
-  /**
-   * Evicts the lock's key from the only server. Returns false for a replica, which evicts nothing.
-   */
+  /** Evicts the lock's key from the single server. Returns false if the server is read-only. */
   boolean evict() {
     if (servers.get(0).isReadOnly()) {
       return false;
@@ -180,7 +175,6 @@ final class LeaseServers {
     return true;
   }
 
-  /** Checks that no subscription and no lease is left. */
   void checkNoLeaks() {
     for (int i = 0; i < nodes; i++) {
       if (servers.get(i).subscriptionCount() > 0) {
@@ -193,10 +187,7 @@ final class LeaseServers {
     }
   }
 
-  /**
-   * Snapshots of a bootstrapped group. All runs share them, because a bootstrap takes longer than a
-   * run.
-   */
+  /** Snapshots of a bootstrapped Redlock group. Runs share them, because a bootstrap is slow. */
   private static final class Bootstrapped {
     /** One snapshot per server, or none if the bootstrap failed, as it may under a mutation. */
     static final List<InMemoryRedis.Saved> SERVERS = bootstrap();

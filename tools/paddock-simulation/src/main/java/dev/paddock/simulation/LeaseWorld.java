@@ -61,7 +61,6 @@ final class LeaseWorld extends World {
     return new LeaseWorld(seed, planFilter.apply(plan), random, traced, redlock, nodes);
   }
 
-  /** Checks each request that one of the lock's servers executes. */
   private final class LockWatcher extends Watcher {
     LockWatcher(int server) {
       super(server);
@@ -94,7 +93,6 @@ final class LeaseWorld extends World {
     }
   }
 
-  /** Checks each request that the register's server executes. */
   private final class RegisterWatcher extends Watcher {
     RegisterWatcher(int server) {
       super(server);

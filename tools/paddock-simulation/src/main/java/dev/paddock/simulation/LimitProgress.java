@@ -123,7 +123,7 @@ final class LimitProgress {
         pod -> IntStream.rangeClosed(0, permits).forEach(i -> calls.add(get(pod, QUERY_TIME))));
     expect(calls, length, "loads without Redis");
     int peak = world.loadCounter.takePeak();
-    // Allow one load per process even if that exceeds the limit, as each keeps at least one permit.
+    // Without Redis, each process keeps at least one permit, so allow one load per process.
     if (peak > Math.max(permits, FleetWorld.PROCESSES)) {
       world.reportViolation(
           Invariant.I19, "without Redis, the shares of " + permits + " permits add up to " + peak);

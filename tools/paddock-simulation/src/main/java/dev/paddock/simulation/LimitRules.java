@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>I19: No more loads run than the limit allows, until the first Redis fault and again after
- *       recovery.
+ * recovery.
  *   <li>I44: Once an outage is noticed, no call in progress is older than five timeouts, whether it
- *       is queued itself or waits for another process's queued load. No more calls are in progress
- *       than arrived in the last three timeouts. The start of an outage is not checked, and with
- *       ten processes and one or two permits, the run ends before it must be noticed.
+ * is queued itself or waits for another process's queued load. No more calls are in progress than
+ * arrived in the last three timeouts. The start of an outage is not checked, and with ten processes
+ * and one or two permits, the run ends before it must be noticed.
  *   <li>I45: A call fails for lack of a permit only at {@code max-wait}, if the queue is full, or
- *       if its process has had repeated timeouts, in at least one of 20 loads. That last reason
- *       ends three timeouts after the latest one, or ten if the process has not loaded a value
- *       since.
+ * if its process has had repeated timeouts, in at least one of 20 loads. This last reason expires
+ * three timeouts after the latest timed-out load, or after ten if the process has not loaded a
+ * value since.
  *   <li>I46: Once slow keys are noticed, four in five calls for healthy keys succeed if there are
- *       two permits per process, and half of them if there is one. This is checked only with a
- *       queue and at least four permits. With more processes than permits, healthy keys do fail.
+ * two permits per process, and half of them if there is one. This is checked only with a queue and
+ * at least four permits. With more processes than permits, healthy keys do fail.
  * </ul>
  *
  * <p>If several caches share the limit, I44 allows nine and five timeouts instead of five and
@@ -47,18 +47,19 @@ final class LimitRules {
   private static final int LONGEST_CALL_TIMEOUTS = 5;
   private static final int IN_PROGRESS_TIMEOUTS = 3;
 
-  /** The extra wait, in query timeouts, if only other caches that share the limit time out. */
+  /** The additional wait that is allowed if several caches share the limit, in query timeouts. */
   private static final int SHARED_EXTRA_TIMEOUTS = 2;
 
   /** Timeouts count as rare if fewer than one in this many loads of a process times out. */
   private static final int LOADS_PER_RARE_TIMEOUT = 20;
 
   /**
-   * How long rejections may outlast the last timeout if a load has succeeded, in query timeouts.
+   * For how long calls may still be rejected after the last timed-out load, if another load has
+   * succeeded since. The unit is the query timeout.
    */
   private static final int RECOVERY_TIMEOUTS = 3;
 
-  /** How long rejections may outlast the last timeout if no load succeeds, in query timeouts. */
+  /** Like {@link #RECOVERY_TIMEOUTS}, but applies if no load has succeeded since. */
   private static final int IDLE_TIMEOUTS = 10;
 
   private final TrafficWorld world;
@@ -67,7 +68,7 @@ final class LimitRules {
   private final @Nullable Incident incident;
   private final List<TrafficCall> loads;
 
-  /** The query timeout in nanoseconds, but at least a second, because remote waiters poll. */
+  /** The source's query timeout, but at least 1 s, because waiters in other processes poll. */
   private final long timeout;
 
   /** The time allowed for every process to get permits and see its own loads time out. */
@@ -139,10 +140,7 @@ final class LimitRules {
     }
   }
 
-  /**
-   * Returns whether the call may have got another load's timeout because the source was overloaded
-   * (I28).
-   */
+  /** Returns whether the call may have received another load's timeout under overload (I28). */
   private boolean mayShareOverload(TrafficCall call) {
     SharingRules sharing = new SharingRules(world, history.of(call.arrival.key()));
     return !(call.answer instanceof TooManyLoadsException)
@@ -180,7 +178,7 @@ final class LimitRules {
         && keepsTimingOut(call, call::sharesProcess);
   }
 
-  /** Returns whether the selected loads had timed out recently and often when the call ended. */
+  /** Returns whether, at the call's end, the selected loads had timed out often and recently. */
   private boolean keepsTimingOut(TrafficCall call, Predicate<TrafficCall> selected) {
     List<TrafficCall> own =
         loads.stream()
@@ -201,7 +199,7 @@ final class LimitRules {
     return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + TOLERANCE_NANOS;
   }
 
-  /** Returns whether the last timeout follows a long pause, or recent ones are many loads apart. */
+  /** Returns whether the latest timeouts are far apart, either in time or in number of loads. */
   private boolean isRare(List<TrafficCall> own, int[] timeouts) {
     int last = timeouts.length - 1;
     long pause = own.get(timeouts[last]).loadEnd - own.get(timeouts[last - 1]).loadEnd;
@@ -212,9 +210,9 @@ final class LimitRules {
   }
 
   /**
-   * Checks that most healthy keys load beside slow ones (I46), if there is a queue and each process
-   * can get a permit in time. With very few permits, the slow keys are still having their first
-   * timeouts when the run ends.
+   * Checks that most calls for healthy keys succeed while other keys are slow (I46). Skips limits
+   * with no queue, or with fewer permits than processes. Also skips very small limits, under which
+   * the run ends before each slow key has timed out once.
    */
   private void checkHealthyKeys(long noticed) {
     if (limit.maxQueued() == 0

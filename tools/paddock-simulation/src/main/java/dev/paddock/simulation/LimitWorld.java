@@ -26,7 +26,7 @@ final class LimitWorld extends FleetWorld {
   private static final int OUTER = 0;
   private static final int INNER = 1;
 
-  /** The index of the cache that has no random options. */
+  /** The index of the cache whose options are fixed instead of random. */
   static final int PLAIN = 2;
 
   final LoadLimit limit;
@@ -89,7 +89,7 @@ final class LimitWorld extends FleetWorld {
     }
   }
 
-  /** Picks a key. Few inner keys are in use at once, so nested loads wait for other processes. */
+  /** Picks a key. There are only two inner keys per second, to make nested loads collide. */
   private String key(int level) {
     return level == OUTER
         ? "outer" + random.nextInt(outerKeyCount)

@@ -42,7 +42,7 @@ final class Linearizability {
     }
   }
 
-  /** Describes the history if it is not linearizable. Returns null if it is, or is too complex. */
+  /** Returns the history as text if it is provably not linearizable, and otherwise null. */
   static <S> @Nullable String check(S initial, List<Operation<S>> history) {
     List<Operation<S>> operations = new ArrayList<>(history);
     operations.sort(Comparator.comparingLong(Operation::callNanos));
@@ -99,7 +99,6 @@ final class Linearizability {
           continue;
         }
         S next = operation.step().apply(state, operation.isUnanswered());
-        // Skip impossible operations, and unanswered ones that would change nothing.
         if (next == null || (operation.isUnanswered() && next.equals(state))) {
           continue;
         }

@@ -39,7 +39,7 @@ final class LoadCounter {
       this.pod = pod;
       this.description = description;
       queryEndsNanos = world.scheduler.now() + query.toNanos();
-      // Use 2.9 to allow for clock drift: a hung load loses its permit after 3 times maxLoadTime.
+      // A hung load loses its permit after 3 times maxLoadTime. Use 2.9 to allow for clock drift.
       abandonedNanos =
           world.scheduler.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
     }
@@ -118,7 +118,7 @@ final class LoadCounter {
     }
   }
 
-  /** Exempts loads for one lease time, in which holders may still use permits that Redis lost. */
+  /** Suspends the limit check for one lease time, until all permits that Redis lost expire. */
   void onPermitsLost() {
     exemptFor(limit.leaseTime());
   }

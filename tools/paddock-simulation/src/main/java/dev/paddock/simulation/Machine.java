@@ -153,12 +153,10 @@ final class Machine implements Environment {
     return frozenSinceNanos >= 0;
   }
 
-  /** Returns the total time for which the process has been frozen. */
   long frozenNanos() {
     return frozenNanos + (isFrozen() ? scheduler.now() - frozenSinceNanos : 0);
   }
 
-  /** Kills the process. None of its tasks or timers will run again. */
   void kill() {
     dead = true;
     heldTasks.clear();

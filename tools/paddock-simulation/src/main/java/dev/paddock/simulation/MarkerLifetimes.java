@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that tag markers never hide a valid value, or revive an invalidated one (I16). */
+/** Checks that a tag invalidation or clear hides older values, but never newer ones (I16). */
 final class MarkerLifetimes {
   private static final Duration TTL = Duration.ofDays(30);
 

@@ -49,7 +49,6 @@ record Mutation(
     return file.endsWith(".lua");
   }
 
-  /** Returns the name of the mutated class or resource. */
   String target() {
     String path = file.substring(file.indexOf("/src/main/") + "/src/main/".length());
     return isScript()

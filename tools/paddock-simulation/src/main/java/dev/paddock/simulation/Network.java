@@ -66,7 +66,6 @@ final class Network {
     linkDelay[process][server] = nanos;
   }
 
-  /** Holds back all requests for the given time. */
   void stall(long nanos) {
     stalledUntil = Math.max(stalledUntil, scheduler.now() + nanos);
   }
@@ -83,7 +82,6 @@ final class Network {
     unreachableServer = -1;
   }
 
-  /** Drops all further pub/sub messages. Requests and replies are unaffected. */
   void dropNotifications() {
     dropsNotifications = true;
   }

@@ -15,12 +15,12 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Counts the series of saves ("rounds") by {@link ExternalWriter} after which Redis still holds an
- * outdated value 30 s later.
- *
- * <p>{@code OldKeysTest} runs 80 seeds, and requires no more old keys than the control for each
- * pattern. For repeated saves and deletes before a commit together, it allows half as many, and a
- * fifth as many where a caller missed after the last change.
+ * Counts the series of saves ("rounds") by {@link ExternalWriter} that leave an <i>old key</i>: one
+ * whose value in Redis is still outdated 30 s later.
+ * <p>{@code OldKeysTest} runs those of 80 seeds that have ordinary traffic. No pattern of saves may
+ * leave more old keys with Paddock than in the control run. Summed over repeated saves and deletes
+ * before a commit, Paddock may leave at most half as many. Counting only the rounds in which a
+ * caller missed after the last change, it may leave at most a fifth as many.
  */
 final class OldKeys {
   /**

@@ -71,7 +71,7 @@ class OutboxWorld extends FleetWorld {
     pod.caches.add(source.build(pod, paddock.cache(pod.slot < cacheUsers ? "c" : "other", codec)));
   }
 
-  /** Returns the process's delivery route, or null to deliver rows as with plain JDBC. */
+  /** Returns how the process delivers outbox rows to Redis, or null for the JDBC default. */
   @Nullable DeliveryRoute routeOf(Pod pod) {
     return null;
   }
@@ -80,7 +80,7 @@ class OutboxWorld extends FleetWorld {
     source.read(pod, step);
   }
 
-  /** Checks that no read is stale. It runs once all rows have had time to be delivered. */
+  /** Checks that no read is stale. Called once all outbox rows have had time to be delivered. */
   void checkFreshness() {
     source.rows.forEach(row -> row.oracle.onWriteSucceeded(row.oracle.begin()));
     source.readAll(pods.subList(0, cacheUsers));
@@ -92,7 +92,7 @@ class OutboxWorld extends FleetWorld {
 
   @Override
   void perform(Pod pod, Step step) {
-    // Skip processes without a cache, including those still waiting for the database to start up.
+    // Skip processes that only run a relay, and those that are still waiting for the database.
     if (pod.slot >= cacheUsers || !outboxes.containsKey(pod)) {
       return;
     }

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * The operations and faults of one run, in time order. The kinds of faults are chosen first ("swarm
- * testing", Groce et al., ISSTA 2012), so that some runs have only a few kinds, but often.
+ * The operations and faults of one run, in time order. Each plan uses a random subset of the kinds
+ * of faults, so some runs concentrate on a few ("swarm testing", Groce et al., ISSTA 2012).
  */
 record Plan(List<Step> steps) {
   /**
@@ -98,7 +98,6 @@ record Plan(List<Step> steps) {
     };
   }
 
-  /** Returns a copy of this plan with one more step. */
   Plan with(long atMicros, Kind kind, int target, long amount, long spanMicros) {
     Step added = new Step(steps.size(), atMicros, kind, target, amount, spanMicros);
     return new Plan(
@@ -121,7 +120,6 @@ record Plan(List<Step> steps) {
     return 0;
   }
 
-  /** Returns a copy of this plan with only the given steps. */
   Plan keep(Set<Integer> numbers) {
     return new Plan(steps.stream().filter(step -> numbers.contains(step.number())).toList());
   }

@@ -39,13 +39,11 @@ final class Pod {
   /** The number of failed invalidations that were queued for replay or overflowed the queue. */
   int queuedInvalidations;
 
-  /** Whether the process has reported an invalidation that it will not replay. */
+  /** Whether the replay queue has overflowed, and Paddock has lost an invalidation as a result. */
   boolean droppedInvalidation;
 
-  /** Whether the replay queue has ever overflowed. */
   boolean overflowed;
 
-  /** The name of the process's Redis connection. */
   String client = "";
 
   int failedPuts;

@@ -68,7 +68,6 @@ final class Progress {
     interrupted = true;
   }
 
-  /** Installs a shutdown hook that stops the simulation and waits for its report. */
   Thread installShutdownHook() {
     Thread hook =
         new Thread(
@@ -86,7 +85,6 @@ final class Progress {
     return hook;
   }
 
-  /** Lets the JVM exit, now that the report has been printed. */
   void onReportPrinted(Thread hook) {
     reported.countDown();
     try {

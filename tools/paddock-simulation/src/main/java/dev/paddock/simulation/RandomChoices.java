@@ -16,7 +16,7 @@ import java.util.TreeSet;
 
 /** Decides which options a simulation run sets, and records the API methods that it uses. */
 final class RandomChoices {
-  /** The possible probabilities of setting an option. All are below 0.5, to favor defaults. */
+  /** Each run picks its chance of setting an option from these. All favor keeping the default. */
   private static final double[] DEFAULT_CHANCES = {0, 0.1, 0.3, 0.45, 0.45};
 
   private static final Map<String, Double> SHORT_TIMES =
@@ -72,7 +72,6 @@ final class RandomChoices {
   private final Set<String> used = new HashSet<>();
   private final double defaultChance;
 
-  /** Sets the probability of each option for the given type of world. */
   RandomChoices(WorldType kind, SplittableRandom random) {
     this.random = random;
     boolean any =
@@ -130,7 +129,7 @@ final class RandomChoices {
     return used;
   }
 
-  /** Describes the choices for a seed's fingerprint. A random number stands for later choices. */
+  /** Lists the options chosen so far. If more choices follow, appends the next random number. */
   String inputs() {
     boolean drawsMore = defaultChance > 0 || chances.containsKey("CallOptions.expectMiss");
     return new TreeSet<>(used) + (drawsMore ? " " + random.nextLong() : "");

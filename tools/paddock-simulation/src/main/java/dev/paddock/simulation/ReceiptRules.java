@@ -48,7 +48,7 @@ final class ReceiptRules {
   private final String key;
   private final ConfirmLoads setting;
 
-  /** The key's state at each lease request, by owner and epoch. */
+  /** The key's state at each lease request, by the lease ID that the load's fill will send. */
   private final Map<String, StateAtRequest> requests = new HashMap<>();
 
   private long receiptEnds;
@@ -108,8 +108,8 @@ final class ReceiptRules {
             followsDelete,
             !capped && (inDoubt || (setting == ConfirmLoads.AUTO && now < receiptEnds)),
             missing ? confirmingLoads : 0));
-    // Allow a load despite a cached value if a transaction must run the method itself. Its result
-    // replaces the value that was stored after its miss.
+    // A transaction that must run the method itself may get a lease although a value has been
+    // stored since its miss. Do not count its load as a confirming load.
     boolean replaces = world.shape.updates && RedisText.arg(request, 4).equals("REPLACE_BROKEN");
     if (reply.get(0).equals("GRANTED") && !missing && (!replaces || reply.get(6).endsWith("C"))) {
       confirmingLoads += confirmingLoads < MAX_CONFIRMING_LOADS ? 1 : 0;
@@ -146,14 +146,14 @@ final class ReceiptRules {
     if (world.history.isFaultFree(load.loadStart)) {
       checkConfirmation(load, then);
     }
-    // Read Redis to see if this fill won: loads that share a lease all get the reply STORED.
+    // Check whose value Redis holds, because all loads that share a lease get the reply STORED.
     if (load.arrival.name().equals(world.valueAt(key))) {
       receiptEnds = TrafficCall.NEVER;
       deleted = false;
       unconfirmed = load.unconfirmed;
       if (!unconfirmed) {
-        // At the limit, use MAX + 1, as adopted_fill.lua does. The next load then needs no second
-        // load to confirm it either, so a delete by a still-running load cannot restart the series.
+        // At the limit, use MAX + 1, as adopted_fill.lua does. This keeps the limit in force for
+        // one more delete, which may come from a load that is still running.
         confirmingLoads =
             then.confirmingLoads == MAX_CONFIRMING_LOADS ? MAX_CONFIRMING_LOADS + 1 : 0;
       }

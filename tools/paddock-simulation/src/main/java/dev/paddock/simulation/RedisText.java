@@ -73,7 +73,7 @@ final class RedisText {
   }
 
   static String reply(@Nullable Object reply) {
-    // Mask the servers' run IDs, which do not depend on the seed.
+    // Mask the servers' run IDs, so that the same seed always prints the same trace.
     return truncate(
         RUN_ID.matcher(String.join(" ", words(reply))).replaceAll("RUN"), MAX_REPLY_LENGTH);
   }

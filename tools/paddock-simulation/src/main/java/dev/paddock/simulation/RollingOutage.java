@@ -19,7 +19,7 @@ final class RollingOutage {
     int holder = random.nextInt(processes);
     int contender = (holder + 1) % processes;
     int first = random.nextInt(servers);
-    // Acquire a short, renewed lease, which LeaseOperations selects for a small, even amount.
+    // Acquire a short, renewed lease. A small amount makes it short, and an even one renews it.
     plan = plan.with(0, Kind.ACQUIRE, holder, 2L * random.nextInt(25), 0);
     plan =
         plan.with(

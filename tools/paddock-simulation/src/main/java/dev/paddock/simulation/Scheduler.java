@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
  * order in which they were scheduled. Not thread-safe.
  */
 final class Scheduler {
-  /** The number of events without time passing after which the run counts as an endless loop. */
+  /** Detects endless loops, in which events keep firing while virtual time stands still. */
   private static final int MAX_EVENTS_PER_INSTANT = 200_000;
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();

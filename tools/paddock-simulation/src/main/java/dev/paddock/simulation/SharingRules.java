@@ -121,7 +121,7 @@ final class SharingRules {
   }
 
   private void checkSharedFailure(TrafficCall call, TrafficCall from) {
-    // With a load limit, assume queuing during a Redis fault, when permit shortages go unrecorded.
+    // Permit shortages are not recorded during a Redis fault, so assume that the call queued.
     boolean queued =
         world.shortages.mayHaveDelayed(call)
             || (world.limit != null && !history.isFaultFree(call.answeredAt));
@@ -188,7 +188,10 @@ final class SharingRules {
     return streak;
   }
 
-  /** Returns whether a hit, or ten load times without a call, ended the streak after a timeout. */
+  /**
+   * Returns whether the process had a cache hit after this timed-out load, or had no call for ten
+   * times the load's duration. Either ends a streak of timeouts.
+   */
   private boolean endsStreak(TrafficCall timeout, long until, boolean strict) {
     long last = timeout.loadEnd;
     long limit = 10 * timeout.loadNanos() + (strict ? -TOLERANCE_NANOS : TOLERANCE_NANOS);
@@ -246,7 +249,7 @@ final class SharingRules {
             .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
   }
 
-  /** Returns whether the waiter may have seen two loads lose their leases, and so needs none. */
+  /** Returns whether two loads may have lost their leases while the caller waited for them. */
   private boolean mayHaveSeenTwoLostLeases(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
         && key.otherLoads(waiter, waiter.missedAt, time)

@@ -332,7 +332,6 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  /** Formats the results as JSON. */
   static String report(
       long worlds,
       double seconds,

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /** Runs many seeds in parallel, each on a single thread, and shrinks the plans that fail. */
 final class Simulator {
   /**
-   * Silenced because faults cause constant warnings. The field keeps the logger from being GCed.
+   * Paddock's logger, which is turned off because injected faults cause constant warnings. This
+   * field prevents garbage collection of the logger, which would reset its level.
    */
   private static final Logger ENGINE_LOG = Logger.getLogger("dev.paddock");
 

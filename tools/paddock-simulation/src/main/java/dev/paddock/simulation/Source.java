@@ -105,7 +105,6 @@ final class Source {
     }
   }
 
-  /** Reads every row in every process, one process at a time. */
   void readAll(List<Pod> pods) {
     for (Pod pod : pods) {
       rows.forEach(row -> get(pod, row, pod.cache().options()));

@@ -24,7 +24,7 @@ final class SourceRow {
     return "v" + oracle.version() + "#" + key;
   }
 
-  /** Returns the oldest version that the process's own writes allow, even if Redis missed them. */
+  /** Returns the oldest version that a process may read after its own writes, even failed ones. */
   long ownMinVersion(Pod pod) {
     return ownMinVersions.getOrDefault(pod, 0L);
   }

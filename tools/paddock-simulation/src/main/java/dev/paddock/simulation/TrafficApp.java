@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * does. In the control run, it simply loads and stores the value. Both continue without Redis if a
  * command fails.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The process counts its unanswered calls.
+@SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class TrafficApp {
   static final Duration TTL = Duration.ofMinutes(30);
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
@@ -54,7 +54,7 @@ final class TrafficApp {
   private final TrafficConnection redis;
   private final Writes writes;
 
-  /** When Redis last got a request for the lease of each key. */
+  /** When Redis last executed a lease request from this process, by key. */
   final Map<String, Long> lastLeaseRequests = new HashMap<>();
 
   private boolean lastReadSucceeded = true;
@@ -240,7 +240,6 @@ final class TrafficApp {
                           .retrieve(this::load, cancelled));
     }
 
-    /** Returns whether the call's transaction already has a deferred put for this key. */
     private boolean hasDeferredPut() {
       return call.transaction != null && call.transaction.deferredKeys.contains(redisKey);
     }

@@ -58,7 +58,7 @@ final class TrafficCall {
   final long start;
   long missedAt = NEVER;
 
-  /** The earliest time at which the load may have got its lease, before queuing for a permit. */
+  /** When the load got its lease, at the earliest. It may have queued for a permit afterwards. */
   long earliestLeaseAt = NEVER;
 
   long loadStart = NEVER;
@@ -71,7 +71,6 @@ final class TrafficCall {
   long answeredAt = NEVER;
   @Nullable LoadStatus loadStatus;
 
-  /** The version of the row that the load's query read. */
   int version;
 
   /** The result or exception of this call's own load, if it ran one. */
@@ -83,12 +82,12 @@ final class TrafficCall {
   /** Whether Redis had a value of the key shortly after this load's put. */
   boolean stored;
 
-  /** Whether the value was sent to Redis as unconfirmed, so that later callers load again. */
+  /** Whether the value was sent to Redis marked as needing a confirming load. */
   boolean unconfirmed;
 
   /**
-   * Whether Paddock must notice another client's DEL during this load, and withhold its value
-   * (I34).
+   * Whether Paddock must detect another client's DEL during this load. If so, callers that miss
+   * after the DEL must not get this load's value (I34).
    */
   boolean detectsDeletes;
 
@@ -162,7 +161,6 @@ final class TrafficCall {
     return loadEnd - loadStart;
   }
 
-  /** Returns whether the caller waited for the result, without being cancelled or interrupted. */
   boolean awaitedResult() {
     return cancelledAt == NEVER;
   }

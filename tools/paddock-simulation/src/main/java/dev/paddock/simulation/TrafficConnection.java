@@ -37,7 +37,7 @@ final class TrafficConnection extends RedisDeleter {
   private final RedisTransport connection;
 
   TrafficConnection(TrafficWorld world, Pod pod) {
-    // Use cluster mode, because InMemoryRedis rejects scripts that span several slots.
+    // Delete keys as on a Redis Cluster, because InMemoryRedis rejects cross-slot scripts.
     super(new Server(true));
     this.world = world;
     this.connection = new ProcessConnection(pod.machine, pod.connection());

@@ -24,11 +24,11 @@ final class TrafficHistory {
   /** A put or an eviction. */
   record Write(long at, boolean isPut) {}
 
-  /** A DEL of a value without its lease record, and the kind of value that it removed. */
+  /** A plain DEL, which leaves the key's lease in place, and the kind of value that it removed. */
   record Delete(long at, Removed removed) {
     /**
-     * Returns whether this delete may have invalidated the load by that time. A confirming load is
-     * also affected by a delete between its grant and its start.
+     * Returns whether this delete may have invalidated the load by the given time. For a confirming
+     * load, a delete counts from when the lease was granted, shortly before the load started.
      */
     boolean mayInvalidate(TrafficCall load, long time) {
       long from = load.loadStart - (removed == Removed.UNCONFIRMED_VALUE ? TOLERANCE_NANOS : 0);
@@ -52,7 +52,10 @@ final class TrafficHistory {
       List<Write> writes,
       List<Delete> deletes,
       List<Long> revocations) {
-    /** Returns whether leases were revoked, which also clears a value's unconfirmed mark. */
+    /**
+     * Returns whether a transaction revoked the key's leases in the interval. After a revocation,
+     * Redis no longer knows that the cached value needs a confirming load.
+     */
     boolean isRevoked(long from, long to) {
       return revocations.stream().anyMatch(at -> from <= at && at <= to);
     }
@@ -66,8 +69,9 @@ final class TrafficHistory {
     }
 
     /**
-     * Returns whether a write outdated a load. A put is ignored if a plain delete removed its
-     * value, because a put does not revoke the lease and so leaves no other trace.
+     * Returns whether a put or eviction outdated the load by the given time. Ignores a put whose
+     * value another client deleted before the load's fill. A put does not revoke the lease, so
+     * Paddock cannot detect it once its value is gone.
      */
     boolean isOutdated(TrafficCall load, long time) {
       return writes.stream()
@@ -76,13 +80,12 @@ final class TrafficHistory {
               write -> !write.isPut || !isDeleted(write.at, load.releasedAt + TOLERANCE_NANOS));
     }
 
-    /** Returns whether a write may have revoked a load's lease, or removed its value, by then. */
+    /** Returns whether a put, eviction or DEL may have invalidated the load by the given time. */
     boolean mayBeInvalidated(TrafficCall load, long time) {
       return isWritten(load.earliestLeaseAt - TOLERANCE_NANOS, time)
           || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time));
     }
 
-    /** Returns the loads of other calls that ran at any time in the interval. */
     Stream<TrafficCall> otherLoads(TrafficCall call, long from, long to) {
       return loads.stream().filter(load -> !load.equals(call) && load.runsWithin(from, to));
     }

@@ -90,7 +90,7 @@ final class TrafficReport {
     long errors;
     private long nanos;
 
-    /** A histogram of latencies in milliseconds. The timeouts limit its size. */
+    /** The number of calls per latency in milliseconds. Timeouts limit the number of entries. */
     private final TreeMap<Long, Long> latencies = new TreeMap<>();
 
     private void add(List<TrafficCall> run) {

@@ -35,8 +35,8 @@ final class TrafficShape {
       List.of(ConfirmLoads.AUTO, ConfirmLoads.AUTO, ConfirmLoads.ALWAYS, ConfirmLoads.NEVER);
 
   /**
-   * The minimum load time. It exceeds {@link TrafficHistory#TOLERANCE_NANOS}, so loads can be told
-   * apart.
+   * The minimum load time. It is longer than {@link TrafficHistory#TOLERANCE_NANOS}, so that the
+   * checks can distinguish consecutive loads from concurrent ones.
    */
   static final long SHORTEST_LOAD_NANOS = 20_000_000L;
 
@@ -57,7 +57,7 @@ final class TrafficShape {
   /** Whether the method has an argument that is not part of its key. */
   final boolean perUser;
 
-  /** Whether each process has run the method before. */
+  /** Whether each process makes a warm-up call before the plan starts. */
   final boolean warm;
 
   final int medianMillis;

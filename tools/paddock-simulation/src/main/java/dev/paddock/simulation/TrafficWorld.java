@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * first Redis fault and again after recovery. {@link WaitingRules} and {@link BypassRules} do not
  * apply to {@code updates}.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The processes count their unanswered calls.
+@SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class TrafficWorld extends FleetWorld {
   static final Duration MAX_WAIT = Duration.ofSeconds(30);
   private static final Set<String> REMOVALS = Set.of("APP_DEL", "ADOPTED_REVOKE");
@@ -67,7 +67,8 @@ final class TrafficWorld extends FleetWorld {
   private List<TrafficCall> plannedCalls = List.of();
 
   /**
-   * Creates a run. The load limit is drawn separately, so that drawing it does not alter the calls.
+   * Creates a run. The load limit comes from a separate random generator, so that choosing a limit
+   * does not change the seed's calls.
    */
   static TrafficWorld of(
       WorldType kind,
@@ -84,7 +85,7 @@ final class TrafficWorld extends FleetWorld {
     return of(kind, seed, incident, limit, planFilter, traced, isControl);
   }
 
-  /** Creates a run of a given incident. The seed decides only when and where its calls arrive. */
+  /** Creates a run of the given incident, instead of generating one from the seed. */
   static TrafficWorld of(long seed, Incident incident, @Nullable TrafficLimit limit) {
     return of(WorldType.PERMITS, seed, incident, limit, whole -> whole, false, false);
   }
@@ -309,7 +310,7 @@ final class TrafficWorld extends FleetWorld {
     }
   }
 
-  /** Puts a value for all tenants, or evicts the key if it is null, directly on the server. */
+  /** Puts a value for all tenants directly on the server. A null value evicts the key. */
   void write(String key, @Nullable String value) {
     Placement placement = shape.hasTenants ? Placement.SIGNALLED : Placement.DIRECT;
     trace.add("writer", () -> value == null ? "EVICTS " + key : "PUTS " + value + " in " + key);
@@ -422,8 +423,8 @@ final class TrafficWorld extends FleetWorld {
   }
 
   /**
-   * Returns whether a read-write transaction may be asking for a key {@linkplain DoubtTracker in
-   * doubt}.
+   * Returns whether the process may take over the key's lease before its load is overdue. This is
+   * allowed for a read-write transaction that misses a key {@linkplain DoubtTracker in doubt}.
    */
   private boolean mayTakeOverEarly(int process, String key) {
     long now = scheduler.now();

@@ -52,10 +52,9 @@ final class Transaction {
   /** The keys whose puts wait for the commit. */
   final Set<String> deferredKeys = new HashSet<>();
 
-  /** The leases of the deferred puts, which are exempt from the revocation at this commit. */
+  /** The leases of the deferred puts. They stay valid when this transaction revokes leases. */
   final List<Grant> deferredGrants = new ArrayList<>();
 
-  /** The actions to run on rollback, by key. */
   final Map<String, Runnable> rollbackSteps = new TreeMap<>();
 
   long endedAt = TrafficCall.NEVER;

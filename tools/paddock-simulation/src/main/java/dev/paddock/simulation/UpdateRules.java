@@ -16,16 +16,16 @@ import dev.paddock.simulation.TrafficCall.LoadStatus;
  *
  * <ul>
  *   <li>I38: A transaction that misses a key that it has evicted, or one {@linkplain DoubtTracker
- *       in doubt}, runs its own method immediately.
+ * in doubt}, runs its own method immediately.
  *   <li>I39: After its put, an evicting transaction neither reads nor leaves behind the value of a
- *       load that ended earlier. The same holds if Redis reported a plain delete with its grant.
- *       Any other transaction's value for a key in doubt replaces those of the loads that began and
- *       ended before its own.
+ * load that ended earlier. The same holds if Redis reported another client's DEL when it granted
+ * the transaction's lease. If any other transaction loads a key in doubt, its value replaces that
+ * of each load that both began earlier and ended earlier.
  *   <li>I40: A rollback removes the value that its transaction loaded after an eviction, or as the
- *       last load of a key in doubt.
+ * last load of a key in doubt.
  *   <li>I41: No caller that has missed gets the value that a transaction loaded for a key in doubt.
- *       There is one exception. The commit of an evicting transaction revokes the key's leases,
- *       which also clears a value's unconfirmed mark, so waiters can then get that value.
+ * There is one exception. The commit of an evicting transaction revokes the key's leases, which
+ * also clears a value's unconfirmed mark, so waiters can then get that value.
  * </ul>
  */
 final class UpdateRules {
@@ -58,7 +58,7 @@ final class UpdateRules {
     return call.mayWrite() && doubtTracker.isInDoubt(call.arrival.process(), time);
   }
 
-  /** Returns whether the load's transaction evicted the key, or its grant reported a delete. */
+  /** Returns whether the transaction evicted the key, or got its lease right after a plain DEL. */
   private boolean isKnownWriter(TrafficCall load) {
     return load.hasEvicted() || (load.followsDelete && isInDoubt(load, load.missedAt));
   }
@@ -100,7 +100,7 @@ final class UpdateRules {
     }
   }
 
-  /** Returns whether the transaction's put must replace the other value, as without Paddock. */
+  /** Returns whether the put of {@code own} must replace the value that {@code other} loaded. */
   private boolean mustBeReplacedBy(TrafficCall other, TrafficCall own) {
     return other.transaction != own.transaction
         && other.releasedAt < own.releasedAt - TOLERANCE_NANOS

@@ -43,7 +43,6 @@ final class Values {
   private final Map<String, Long> latestStarts = new HashMap<>();
   private int sequence;
 
-  /** Whether a value may be stored, and the allowed range of its TTL. */
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
 
   Values(World world, RandomChoices choices, CacheSettings settings) {
@@ -54,7 +53,6 @@ final class Values {
     adoptedTtl = choices.zeroOrMillis(100, 4_000);
   }
 
-  /** Returns whether the source has no row at this version. */
   boolean isAbsent(long version) {
     return hasAbsentRows && version % 3 == 0;
   }
@@ -129,7 +127,7 @@ final class Values {
         && versionOf(stale) == version
         && !settings.adopted
         && choices.shouldUse("LoadContext.notModified")) {
-      // Accept any TTL for this value from now on, because two loads store it with their own TTLs.
+      // Accept any TTL from now on, because this load stores the same value again with its own TTL.
       expected.put(stale, new Expected(true, 1, Long.MAX_VALUE));
       latestStarts.remove(stale);
       context.notModified();
@@ -162,8 +160,8 @@ final class Values {
   }
 
   /**
-   * Records the latest load start that a value may be stored with. Older releases rely on that time
-   * alone for tag invalidation.
+   * Sets an upper bound for the load start time that is stored with a value, and returns the value.
+   * Older Paddock releases use only that time to decide whether a tag invalidation applies.
    */
   @Nullable String expectStartBy(long serverMillis, @Nullable String value) {
     if (value != null && settings.tagged) {
@@ -192,7 +190,6 @@ final class Values {
             : new Expected(storable, jittered + window.toMillis(), fresh + window.toMillis()));
   }
 
-  /** Checks a request that stores a value, under any key. */
   void check(RedisRequest request) {
     String name = RedisText.name(request);
     if (!name.equals("PUT") && !name.endsWith("FILL")) {

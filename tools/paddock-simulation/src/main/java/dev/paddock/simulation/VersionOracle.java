@@ -32,7 +32,6 @@ final class VersionOracle {
     return minVersion;
   }
 
-  /** Returns how often Redis has been rolled back to older data. */
   long rollbacks() {
     return rollbacks;
   }
@@ -80,7 +79,7 @@ final class VersionOracle {
   }
 
   void raiseMinVersion(WriteStart begun, long certain) {
-    // Ignore the write if Redis has been rolled back since it began, because it may be lost.
+    // Ignore a write that began before a rollback of Redis, which may have undone the write.
     if (begun.rollbacks() == rollbacks) {
       minVersion = Math.max(minVersion, certain);
     }

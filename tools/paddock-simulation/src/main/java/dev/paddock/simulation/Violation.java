@@ -6,7 +6,6 @@ package dev.paddock.simulation;
 
 import java.time.Duration;
 
-/** A violated invariant, with a description and the virtual time of the violation. */
 record Violation(Invariant invariant, String description, long atNanos) {
   @Override
   public String toString() {

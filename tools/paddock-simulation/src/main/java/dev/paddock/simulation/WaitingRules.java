@@ -47,7 +47,8 @@ final class WaitingRules {
   }
 
   /**
-   * Checks that a wait is justified throughout, by following the loads that ran during it (I26).
+   * Checks that some load was running throughout a call's wait, and that the call stopped waiting
+   * after a usable result or a second failed load (I26).
    */
   private void checkWait(TrafficCall call) {
     int failures = 0;
@@ -74,7 +75,7 @@ final class WaitingRules {
       }
       boolean signalled = mayBeWokenByOtherTenant(call, awaited, from);
       if (signalled) {
-        // Reset the count, because a caller woken by another tenant's load starts over.
+        // Reset the failure count, because a caller that another tenant wakes starts a new wait.
         failures = 0;
       }
       if (key.otherLoads(call, from - 1, from - 1)
@@ -108,8 +109,8 @@ final class WaitingRules {
   }
 
   /**
-   * Returns whether the call's process may have taken over the load just as it ended, so that
-   * waiters missed its outcome.
+   * Returns whether the call's process may have started a hedge just as the load ended. Its waiters
+   * then follow the hedge, and never see the load's outcome.
    */
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
     return key.otherLoads(
@@ -129,7 +130,7 @@ final class WaitingRules {
         .anyMatch(hedge -> mayHedge(hedge, load) && mayLackUsableOutcome(hedge));
   }
 
-  /** Returns whether a second load ended first, with a value that its waiters must load again. */
+  /** Returns whether a hedge ended before this load, with a value that needs a confirming load. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
     return key.otherLoads(load, load.loadStart, load.releasedAt)
         .anyMatch(
@@ -182,20 +183,20 @@ final class WaitingRules {
   }
 
   /**
-   * Returns whether {@code hedge} may run beside {@code load}: after a second, or sooner if only
-   * {@code hedge} has a database connection.
+   * Returns whether {@code hedge} may run beside {@code load}: it started at least one second
+   * later, or only {@code hedge} has a database connection.
    */
   static boolean mayHedge(TrafficCall hedge, TrafficCall load) {
     return hedge.loadStart - load.loadStart >= SECOND - TOLERANCE_NANOS
         || (hedge.transaction != null && load.transaction == null);
   }
 
-  /** Returns whether the call has deferred puts, so that it need not wait for the load's commit. */
+  /** Returns whether the load has ended, and the call may skip waiting for the load's commit. */
   private static boolean mayStopWaitingForCommit(TrafficCall call, TrafficCall load) {
     return call.hasDeferredPuts && load.loadEnd <= call.loadStart;
   }
 
-  /** Returns whether a load may have been justified when it was queued, long before it started. */
+  /** Returns whether the call may have queued for a permit after an event that allows a reload. */
   private boolean mayBeQueuedDuplicate(TrafficCall call) {
     return world.shortages.mayHaveDelayed(call)
         && (key.isWritten(call.earliestLeaseAt - TOLERANCE_NANOS, call.loadStart)
@@ -206,7 +207,7 @@ final class WaitingRules {
                         load.yieldedNoValue() || mayLackUsableOutcome(load) || mayBeHedged(load)));
   }
 
-  /** Returns whether a caller gave up by then. A queued load is dropped when all its callers do. */
+  /** Returns whether the caller had given up by that time, which can cancel a queued load. */
   private static boolean gaveUpBefore(TrafficCall call, long time) {
     return (call.isRejected() || !call.awaitedResult()) && call.waitEnd() <= time;
   }
@@ -240,8 +241,8 @@ final class WaitingRules {
 
   /** Returns whether a load certainly holds the lease. If loads overlap, either may have had it. */
   private boolean holdsLease(TrafficCall load, long now) {
-    // Look further back for a load that may have skipped waiting, because it can start before the
-    // previous load's lease is released in Redis.
+    // If this load may have skipped waiting, treat loads that ended just before it as overlapping.
+    // Redis may not have released their lease yet when this load started.
     long from =
         load.loadStart
             - (mayBypass(load) || followsTwoUnusableLoads(load, List.of()) ? TOLERANCE_NANOS : 0);
@@ -276,9 +277,9 @@ final class WaitingRules {
   }
 
   /**
-   * Returns until when callers may skip waiting after a load that gave no value: for twice the
-   * load's duration. A waiter that did not notice an eviction measures that duration from the start
-   * of the previous lease holder's load.
+   * Returns when callers must stop bypassing after a load that produced no value. The bypass lasts
+   * twice as long as the load did. If a write invalidated the previous load, both loads are timed
+   * as one, because a waiter may not have noticed that the lease changed hands.
    */
   private long bypassEnd(TrafficCall load) {
     return bypassEnds.computeIfAbsent(
@@ -303,7 +304,7 @@ final class WaitingRules {
         && other.loadStart <= bypassEnd(one);
   }
 
-  /** Returns whether a waiter saw two loads fail, even with an invalidated value between them. */
+  /** Returns whether some caller waited while both this load and another ended without a value. */
   private boolean isSecondFailureForWaiter(TrafficCall load, long now) {
     return key.calls().stream()
         .filter(waiter -> waiter.waitsAt(load.releasedAt))
@@ -315,7 +316,8 @@ final class WaitingRules {
   }
 
   /**
-   * Returns whether a waiter in this process may have had no usable value from two loads already.
+   * Returns whether a waiter in the call's process may already have waited for two loads without
+   * getting a usable value. The process may then load without the lease.
    */
   private boolean followsTwoUnusableLoads(TrafficCall call, List<TrafficCall> beside) {
     long now = call.loadStart;
@@ -370,9 +372,7 @@ final class WaitingRules {
     }
   }
 
-  /**
-   * Returns how long a call kept waiting after all loads had ended and only commits were pending.
-   */
+  /** Returns how long a call kept waiting for commits after all the loads had ended. */
   private static long commitWait(TrafficWorld world, TrafficCall call) {
     long loaded =
         world

@@ -105,7 +105,7 @@ abstract class World {
 
   abstract void injectFault(Step step);
 
-  /** Returns whether to inject this fault now, or skip it because no guarantee would hold. */
+  /** Returns whether to inject this fault now. Worlds skip faults that Paddock cannot tolerate. */
   boolean mayInjectFault(Step step) {
     return true;
   }
@@ -136,7 +136,8 @@ abstract class World {
   }
 
   /**
-   * Describes the generated inputs. This consumes random numbers, so do not run the world after.
+   * Describes the generated inputs. The world must not be run afterwards, because this method
+   * consumes random numbers.
    */
   String inputs() {
     return plan.steps().stream().map(step -> step.atMicros() + " " + step).toList()
@@ -294,7 +295,6 @@ abstract class World {
         scheduler.after(nanos, () -> servers.get(who).setOutOfMemory(false));
       }
       case FLUSHALL -> {
-        // Skip a read-only replica, which would reject FLUSHALL.
         if (!servers.get(who).isReadOnly()) {
           servers.get(who).flushAll();
           onDataLost(who, false);

@@ -51,11 +51,11 @@ enum WorldType {
   REPLAY,
   /** Four keys invalidated through the outbox, with out-of-order commits and Redis rollbacks. */
   OUTBOX,
-  /** Like {@link #OUTBOX}, with readers on old snapshots and a change log that can fail alone. */
+  /** Like {@link #OUTBOX}, with readers on old database snapshots. See {@link ChangeLogWorld}. */
   CHANGES,
   /** Many cold keys and nested loads under a fleet-wide load limit. */
   LIMIT,
-  /** Open-loop calls of one cached method, compared with a control run without Paddock. */
+  /** Calls of one cached method, compared with a run without Paddock. See {@link TrafficWorld}. */
   TRAFFIC,
   /** Like {@link #TRAFFIC}, beside a client that deletes values without Paddock. */
   DELETES,
