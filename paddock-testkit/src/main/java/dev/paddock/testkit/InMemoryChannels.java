@@ -24,7 +24,7 @@ final class InMemoryChannels {
     /** Returns whether the subscription or its connection has been closed. */
     boolean isClosed();
 
-    /** Sends a message to the client. Never called under the lock. */
+    /** Sends a message to the client. Never called under the server's lock. */
     void send(byte[] message);
   }
 
@@ -55,7 +55,6 @@ final class InMemoryChannels {
     this.sharded = sharded;
   }
 
-  /** Adds a subscriber, or returns false if channels are denied or the subscriber is closed. */
   boolean add(Subscriber subscriber) {
     lock.lock();
     try {
@@ -69,7 +68,6 @@ final class InMemoryChannels {
     }
   }
 
-  /** Removes a subscriber, and returns whether it was registered. */
   boolean remove(Subscriber subscriber) {
     lock.lock();
     try {

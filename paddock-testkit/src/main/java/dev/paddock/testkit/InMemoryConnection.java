@@ -136,7 +136,6 @@ final class InMemoryConnection implements RedisTransport {
     failPending("the connection was closed");
   }
 
-  /** Sends a command whose only arguments are keys. */
   private <T extends @Nullable Object> CompletionStage<T> send(
       String name, byte[][] keys, Function<@Nullable Object, T> decode) {
     return send(server.keyCommand(name), keys, new byte[0][], decode);
@@ -228,7 +227,6 @@ final class InMemoryConnection implements RedisTransport {
     }
   }
 
-  /** Runs a task now, or when the current {@code CLIENT PAUSE} ends. */
   private void runWhenUnpaused(Runnable onServer) {
     long left = server.pauseLeftMillis();
     if (left > 0) {

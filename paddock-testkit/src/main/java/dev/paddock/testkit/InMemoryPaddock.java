@@ -151,8 +151,8 @@ public final class InMemoryPaddock implements AutoCloseable {
   /**
    * Runs a blocking cache call and returns its result. In real time, it simply calls the body.
    *
-   * <p>In virtual time, the body runs on another thread while this thread runs the tasks that it
-   * waits for. The clock does not advance, so a call that waits for a timeout cannot finish.
+   * <p>In virtual time, the body runs on another thread while this thread runs the tasks that the
+   * body waits for. The clock does not advance, so a call that waits for a timeout cannot finish.
    *
    * @throws Exception if the body throws it
    * @throws AssertionError in virtual time, if the body has not returned after 30 seconds of real

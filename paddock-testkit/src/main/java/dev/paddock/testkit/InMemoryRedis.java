@@ -112,7 +112,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     this.startedAtMillis = clockMillis();
   }
 
-  /** Derives the ID from a counter, so that a restart consumes no seeded random numbers. */
+  /** Derives a run ID from a counter, so that a restart consumes no seeded random numbers. */
   private static String newRunId() {
     return Sha1.hex(("run " + RUN_COUNTER.incrementAndGet()).getBytes(UTF_8));
   }
@@ -171,7 +171,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     lock.lock();
     try {
       clockOffsetMillis.set(Math.floorDiv(micros, 1000L) - environment.wallMillis());
-      // Subtract the microsecond that the next command will add.
+      // Subtract one microsecond, because nextCommandMicros() adds one.
       lastCommandMicros = micros - 1;
     } finally {
       lock.unlock();
@@ -416,7 +416,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return executed.reply;
   }
 
-  /** A command's reply or error, and the pub/sub messages that the command published. */
   record ExecutionResult(
       @Nullable Object reply,
       @Nullable RedisReplyException error,
@@ -487,7 +486,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /**
    * Returns the time for the next command. As on a real server, commands within the same
-   * millisecond get different microseconds.
+   * millisecond get different microseconds, until all 1,000 are used.
    */
   private long nextCommandMicros() {
     long micros = clockMillis() * 1000;
@@ -583,7 +582,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Creates a request with the next sequence number. */
   RedisRequest newRequest(
       String client, String name, @Nullable String script, byte[][] keys, byte[][] args) {
     long number;
@@ -694,7 +692,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return firstConnection.subscribeToAll(channel, onMessage);
   }
 
-  /** Closes the first connection. The server and other connections keep working. */
+  /** Closes this object's own connection. The server and other connections keep working. */
   @Override
   public void close() {
     firstConnection.close();

@@ -60,7 +60,10 @@ public abstract class LeaseStoreTck {
 
   protected LeaseStoreTck() {}
 
-  /** Creates a harness on servers that hold no leases. The suite closes it after each test. */
+  /**
+   * Creates a harness for one test. The suite closes it afterwards. Its servers must hold no leases
+   * other than those left by earlier tests of this suite.
+   */
   protected abstract LeaseStoreHarness newHarness() throws Exception;
 
   @BeforeEach
@@ -219,7 +222,7 @@ public abstract class LeaseStoreTck {
 
   /**
    * Retries until the lease is granted. Each attempt uses a new owner, because the store may still
-   * be releasing a refused attempt.
+   * be sending a release for the owner of a refused attempt.
    */
   private Holder acquireEventually(LeaseStore by) {
     Holder[] last = new Holder[1];
@@ -294,7 +297,7 @@ public abstract class LeaseStoreTck {
     LeaseExtension extension =
         harness.await(store.extend(name, owner, first.token(), longLeaseMillis));
     if (harness.isRealTime() && System.nanoTime() - before > leaseTime.toNanos() / 2) {
-      // The machine stalled, so the lease may rightly have expired. Start over with a longer one.
+      // The machine stalled, so the lease may really have expired. Start over with a longer lease.
       release(store, owner);
       name += "-again";
       assertExtensionOutlasts(leaseTime.multipliedBy(2));
@@ -421,8 +424,8 @@ public abstract class LeaseStoreTck {
   }
 
   /**
-   * Tests that the holder itself releases the lock when {@code holdAtLeast} ends, in case the store
-   * expires it late, as after a failover.
+   * Tests that the holder itself releases the lock when {@code holdAtLeast} ends. The store's own
+   * expiry can be late, for example after a failover.
    */
   @Test
   final void minimumHold_elapsed_holderReleasesAndWakesTheWaiter() {
@@ -450,7 +453,7 @@ public abstract class LeaseStoreTck {
     long before = System.nanoTime();
     holder.runBriefJob(hold);
 
-    // The holder's clock never advances, as if its process had exited.
+    // Never advance the holder's clock, so it never releases the lock, as if it had exited.
     acquireEventually(store);
 
     if (harness.isRealTime()) {

@@ -334,7 +334,7 @@ final class LuaScripts {
     };
   }
 
-  /** Implements {@code error}. LuaJ's version stringifies tables and always adds the position. */
+  /** Replaces LuaJ's {@code error}, which turns tables into text and always adds the position. */
   private static Varargs raise(Varargs args) {
     LuaValue thrown = args.arg(1);
     throw thrown.type() == LuaValue.TSTRING && args.optint(2, 1) > 0

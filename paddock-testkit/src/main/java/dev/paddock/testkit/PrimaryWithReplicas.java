@@ -76,8 +76,9 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
-    // Advance the replication offset with PUBLISH, which creates no key, and wait for the replicas
-    // to reach it. After a full sync, even online replicas may get no writes for a second.
+    // After a full sync, even online replicas may get no writes for a second. To prove that writes
+    // arrive, advance the replication offset with PUBLISH, which creates no key, and wait for the
+    // replicas to reach that offset.
     try (RedisCommands commands = primary().connect()) {
       commands.command("PUBLISH", "paddock-testkit", "sync");
     }

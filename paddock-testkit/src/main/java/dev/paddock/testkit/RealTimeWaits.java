@@ -20,7 +20,6 @@ final class RealTimeWaits {
 
   private RealTimeWaits() {}
 
-  /** Blocks until a stage completes, and throws an AssertionError on timeout or interrupt. */
   static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     try {

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * takes over a few seconds later. The server binary is chosen as for {@link RedisServerProcess} and
  * must be version 6.2 or later.
  *
- * <p>This class is thread-safe. Waits for the cluster's state time out after two minutes. {@link
+ * <p>This class is thread-safe. Methods that wait time out after two minutes. {@link
  * #close()} stops all nodes, and any that are still running when the JVM exits are killed.
  *
  * @since 0.1.0
@@ -241,9 +241,9 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Returns a console for the whole cluster. Most commands go to the master of their first key.
-   * {@code KEYS}, {@code CONFIG}, {@code FLUSHALL}, {@code SCRIPT} and {@code CLIENT} go to all
-   * masters, and {@code ACL} to all running nodes.
+   * Returns a console for the whole cluster. Most commands are routed by their first argument,
+   * which is taken as the key. {@code KEYS}, {@code CONFIG}, {@code FLUSHALL}, {@code SCRIPT} and
+   * {@code CLIENT} go to all masters, and {@code ACL} to all running nodes.
    */
   public RedisConsole console() {
     return console;
@@ -433,14 +433,13 @@ public final class RedisClusterProcess implements AutoCloseable {
   /** Stops all nodes and deletes their directories. Calling it again has no effect. */
   @Override
   public void close() {
-    // Kill the nodes, replicas first, because a graceful shutdown would trigger failovers.
+    // Kill the replicas first, so that none is left to take over when its master dies.
     for (int i = nodes.size() - 1; i >= 0; i--) {
       nodes.get(i).kill();
       nodes.get(i).close();
     }
   }
 
-  /** Routes each command to the nodes that must execute it. */
   private final class ClusterConsole implements RedisConsole {
     @Override
     public @Nullable Object command(Object... words) {

@@ -93,7 +93,6 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     }
   }
 
-  /** Writes a command to the socket without reading its reply. */
   void send(Object... words) throws IOException {
     out.write(("*" + words.length + "\r\n").getBytes(UTF_8));
     for (Object word : words) {

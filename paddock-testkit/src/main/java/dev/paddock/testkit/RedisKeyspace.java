@@ -38,7 +38,6 @@ final class RedisKeyspace {
   private static final long NO_EXPIRY = -1;
   private static final Set<String> EXPIRE_CONDITIONS = Set.of("NX", "XX", "GT", "LT");
 
-  /** The execution context of one command or script. */
   static final class CommandContext {
     final long nowMicros;
     final boolean outOfMemory;
@@ -58,7 +57,7 @@ final class RedisKeyspace {
 
     final List<Message> published = new ArrayList<>();
 
-    /** Whether a write has happened. After that, Redis lets a script exceed the memory limit. */
+    /** Whether the script has written. Redis checks the memory limit only on the first write. */
     boolean hasWritten;
 
     CommandContext(
@@ -142,7 +141,7 @@ final class RedisKeyspace {
     DENY_OOM
   }
 
-  /** A supported command. Its arity counts the name too, and -N means at least N words. */
+  /** A supported command. The arity counts its name and arguments, and -N means at least N. */
   record Command(int arity, Access access, boolean multiKey, Handler handler) {}
 
   private static final class Entry {
@@ -211,7 +210,6 @@ final class RedisKeyspace {
     return Map.copyOf(all);
   }
 
-  /** Looks up a command, ignoring case. Returns null if it is not supported. */
   private static @Nullable Command command(String name) {
     Command command = COMMANDS.get(name);
     return command == null ? COMMANDS.get(name.toUpperCase(Locale.ROOT)) : command;
@@ -310,7 +308,6 @@ final class RedisKeyspace {
         });
   }
 
-  /** Returns the state of every key that has not expired. */
   Map<StoreKey, KeyState> snapshot(long nowMillis) {
     Map<StoreKey, KeyState> all = new LinkedHashMap<>();
     for (StoreKey key : List.copyOf(entries.keySet())) {
@@ -322,7 +319,6 @@ final class RedisKeyspace {
     return all;
   }
 
-  /** Returns the state of a key, or null if it does not exist. */
   @Nullable KeyState state(StoreKey key, long nowMillis) {
     Entry entry = find(nowMillis, key);
     return entry == null ? null : state(entry, nowMillis);
@@ -738,7 +734,7 @@ final class RedisKeyspace {
     return hash(entry);
   }
 
-  // The only maps that are stored are hashes of this type.
+  // The cast is safe, because every Map that an entry holds has this type.
   @SuppressWarnings("unchecked")
   private static Map<StoreKey, byte[]> hash(Entry entry) {
     return (Map<StoreKey, byte[]>) entry.value;

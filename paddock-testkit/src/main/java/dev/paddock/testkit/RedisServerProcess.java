@@ -193,7 +193,6 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /** Returns the server binary that {@link #PROPERTY} selects. */
   static Path configuredBinary() {
     String property = System.getProperty(PROPERTY);
     String choice = property == null ? System.getenv(PROPERTY) : property;
@@ -284,7 +283,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private static boolean isStopped(Path state) {
     try {
-      // Read the state after the last ")" of "pid (name) T ...", since the name may contain one.
+      // The format is "pid (name) T ...". Search from the end, because the name may contain ")".
       String text = Files.readString(state, UTF_8);
       return text.startsWith(") T ", text.lastIndexOf(')'));
     } catch (IOException e) {
@@ -297,10 +296,7 @@ public final class RedisServerProcess implements AutoCloseable {
     signal("CONT");
   }
 
-  /**
-   * Kills the process (SIGKILL) and waits for it to exit. It does nothing if the process is not
-   * running.
-   */
+  /** Kills the process (SIGKILL) if it is running, and waits for it to exit. */
   public void kill() {
     terminate(false);
   }
@@ -419,7 +415,10 @@ public final class RedisServerProcess implements AutoCloseable {
     return options;
   }
 
-  /** Returns a Sentinel's arguments. Keeps an existing config file, which holds its state. */
+  /**
+   * Returns a Sentinel's arguments, and creates its config file if there is none. An existing file
+   * is kept, because the Sentinel saves its state there.
+   */
   private List<String> sentinelArguments(int onPort) {
     Path file = folder.resolve("sentinel-" + onPort + ".conf");
     try {
@@ -435,7 +434,7 @@ public final class RedisServerProcess implements AutoCloseable {
     return List.of(file.toString(), "--sentinel");
   }
 
-  /** Returns whether the server responds, and is not another process on the same port. */
+  /** Returns whether a server responds on the port and has the expected process ID. */
   private static boolean isReady(int port, long pid) {
     try (RedisCommands probe = RedisCommands.connect(port, REPLY_TIMEOUT)) {
       return probe.text("PING").equals("PONG")
@@ -471,7 +470,8 @@ public final class RedisServerProcess implements AutoCloseable {
         return;
       }
       if (gracefully) {
-        // Resume first, because a paused process cannot handle SIGTERM. It may have exited already.
+        // A paused process cannot handle SIGTERM, so resume it. Ignore a failure, because the
+        // process may just have exited.
         trySignal("CONT", running.pid());
         running.destroy();
         if (waitFor(running)) {

@@ -72,7 +72,6 @@ final class ScriptCache {
     return known;
   }
 
-  /** Returns the text of a cached script, or null if it is not cached. */
   @Nullable String textOf(String sha1) {
     Script known = scripts.get(sha1);
     return known == null ? null : known.text;

@@ -106,9 +106,7 @@ public final class SelfSignedCertificate {
         file, "-----BEGIN " + type + "-----\n" + body + "\n-----END " + type + "-----\n", UTF_8);
   }
 
-  /**
-   * Returns the PEM file with the certificate, for the server to present and the client to trust.
-   */
+  /** Returns the certificate's PEM file, for the server to present and the client to trust. */
   public Path certificate() {
     return folder.resolve("cert.pem");
   }

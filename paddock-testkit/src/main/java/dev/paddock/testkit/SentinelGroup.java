@@ -125,10 +125,7 @@ public final class SentinelGroup implements AutoCloseable {
     return "redis-sentinel://" + addresses() + "#" + NAME;
   }
 
-  /**
-   * Returns the addresses of the three Sentinels as a comma-separated list of {@code
-   * 127.0.0.1:port}.
-   */
+  /** Returns the three Sentinels' addresses ({@code 127.0.0.1:port}), separated by commas. */
   public String addresses() {
     return sentinels.stream()
         .map(each -> "127.0.0.1:" + each.port())

@@ -76,7 +76,7 @@ public final class ServerClocks {
       }
       """;
 
-  /** A shell script that preloads the library. Each port's offset file survives a restart. */
+  /** A shell script that preloads {@link #LIBRARY}. A server's clock offset survives a restart. */
   private static final String WRAPPER =
       """
       #!/bin/sh
@@ -106,7 +106,7 @@ public final class ServerClocks {
   }
 
   /**
-   * Compiles the library. All clocks start without an offset.
+   * Compiles the C library that shifts the clocks. All clocks start without an offset.
    *
    * @param folder an empty directory for the library and its state; the path must not contain an
    *     apostrophe

@@ -108,7 +108,6 @@ public enum ServerRelease {
     return abort("no redis-server 6.2 for " + os + " on " + arch);
   }
 
-  /** Finds a server that was installed separately, or skips the test if it is missing. */
   private static Path findInstalled(String name) {
     String folder = System.getenv("PADDOCK_SERVERS");
     Path file = Path.of(folder == null ? "target/servers" : folder, name).toAbsolutePath();

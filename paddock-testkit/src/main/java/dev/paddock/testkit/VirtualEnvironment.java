@@ -94,9 +94,7 @@ public final class VirtualEnvironment implements Environment {
     return nanoOrigin + elapsedNanos();
   }
 
-  /**
-   * Returns the virtual time that has passed since this environment was created, in nanoseconds.
-   */
+  /** Returns the nanoseconds of virtual time since this environment was created. */
   public long elapsedNanos() {
     lock.lock();
     try {
@@ -449,7 +447,6 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  /** A pending timer. Timers are ordered by due time, and then by when they were scheduled. */
   private record PendingTimer(long dueNanos, long number, Runnable task)
       implements Comparable<PendingTimer> {
     @Override

@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 /** The in-memory state of one attempt to acquire a lock, from its request to its release. */
 final class Acquisition {
   /*
-   * A lease can end before it is granted. Once it is released, lost or expired, no late
-   * reply can mark it as held or extend it.
+   * An acquisition can be released or lost while its request is still in progress. Once it has been
+   * released or lost, or has expired, no late reply can mark it as held or extend it.
    *
-   * Nodes have no TTL, so a local timer deletes the node. The timer starts when the reply arrives,
-   * while the holder counts from before the request, so the node outlasts the lease's validity.
+   * Nodes have no TTL, so a local timer deletes the node when the lease time is up. The timer
+   * starts when the reply arrives, while the holder measures the lease time from before it sent the
+   * request. The holder therefore considers the lease expired before the node is deleted.
    */
   private final String name;
   private final String owner;
@@ -52,7 +53,6 @@ final class Acquisition {
     this.onExpiry = () -> onExpiry.accept(this);
   }
 
-  /** Returns the flag that is set while a retry of the release is scheduled. */
   AtomicBoolean retryScheduled() {
     return retryScheduled;
   }
@@ -163,8 +163,9 @@ final class Acquisition {
   }
 
   /**
-   * Registers a release, or returns an earlier release that has not failed. Releases must not
-   * overlap: both could read the node, and the slower one would then delete the next holder's node.
+   * Returns an earlier release that has not failed, or else registers and returns {@code mine}.
+   * This keeps releases from overlapping. Two releases could both see the node as theirs, and the
+   * slower release could then delete the next holder's node.
    */
   CompletableFuture<Boolean> registerRelease(CompletableFuture<Boolean> mine) {
     lock.lock();

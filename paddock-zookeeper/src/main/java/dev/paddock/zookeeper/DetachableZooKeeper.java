@@ -15,7 +15,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
 
-/** A client that can disconnect without closing its session, which would release its locks. */
+/** A client that can disconnect without closing its session, so that its locks stay held. */
 @SuppressWarnings("try") // ZooKeeper.close() declares InterruptedException.
 final class DetachableZooKeeper extends ZooKeeper {
   private static final int MAX_TRIES = 50;
@@ -41,8 +41,9 @@ final class DetachableZooKeeper extends ZooKeeper {
     boolean interrupted = false;
     boolean gone = false;
     for (int i = 0; i < MAX_TRIES && !gone; i++) {
-      // Expire the session locally until the threads stop. A send thread that has just connected
-      // can overwrite the closed state, and disconnect() would wait for it forever.
+      // Mark the session as expired in this client only, and repeat that until its threads stop. A
+      // send thread that has just connected can overwrite the client's closed state and keep
+      // running. Calling disconnect() instead would wait for that thread forever.
       getTestable().injectSessionExpiration();
       try {
         gone = awaitThreadsStopped(PAUSE_MILLIS);
@@ -60,15 +61,18 @@ final class DetachableZooKeeper extends ZooKeeper {
     return testableWaitForShutdown(millis);
   }
 
-  /** Creates clients for Curator, which may request another client even while it is closing. */
+  /**
+   * Creates clients for Curator, and tracks all of them so that none is left running. Curator may
+   * request another client even while it is closing.
+   */
   static final class Factory implements ZookeeperFactory {
     private final ReentrantLock lock = new ReentrantLock();
     private final Set<DetachableZooKeeper> clients = new HashSet<>();
     private boolean ended;
 
     /**
-     * Returns whether Curator got a client from this factory, which it does not if the application
-     * configured its own. Always false after {@link #detachAllAndClose}.
+     * Returns whether Curator got a client from this factory. The result is false if the
+     * application configured its own ZookeeperFactory, and after {@link #detachAllAndClose}.
      */
     boolean isInUse() {
       lock.lock();
@@ -111,7 +115,7 @@ final class DetachableZooKeeper extends ZooKeeper {
         boolean readOnly,
         ZKClientConfig config)
         throws Exception {
-      // Holding the lock is safe, because the constructor starts threads but does not wait.
+      // It is safe to create the client under the lock, because its constructor does not wait.
       lock.lock();
       try {
         if (ended) {

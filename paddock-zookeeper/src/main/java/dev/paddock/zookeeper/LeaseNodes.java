@@ -12,9 +12,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.proto.CreateRequest;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Defines the paths and contents of lock nodes. The contents are text, so operators can read them.
- */
+/** Defines the paths and contents of lock nodes. The contents are text, for operators to read. */
 final class LeaseNodes {
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -58,7 +56,6 @@ final class LeaseNodes {
     return request;
   }
 
-  /** Percent-encodes everything except ASCII letters, digits, {@code -} and {@code _}. */
   static String percentEncode(String name) {
     StringBuilder text = new StringBuilder();
     for (byte each : name.getBytes(UTF_8)) {
@@ -85,7 +82,6 @@ final class LeaseNodes {
     return parts.length == 3 ? parts[2] : null;
   }
 
-  /** Returns the owner, which is the text before the first space, or else the whole text. */
   static String parseOwner(String text) {
     int end = text.indexOf(' ');
     return end < 0 ? text : text.substring(0, end);

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Notifies a waiter when a lock's node is deleted. A ZooKeeper watch fires only once, so this class
- * sets it again, and the reply reveals a deletion in between. The client restores watches after a
- * reconnect, but not in a new session.
+ * sets it again after each event. If the node is missing by then, the waiter is notified too. The
+ * client restores watches after a reconnect, but a new session needs another {@link #start}.
  */
 final class ReleaseSubscription implements HintSubscription {
   private final Sessions sessions;

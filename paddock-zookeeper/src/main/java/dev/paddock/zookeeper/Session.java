@@ -35,7 +35,7 @@ final class Session {
   private final ReentrantLock lock = new ReentrantLock();
   private final SessionExpiryTracker expiryTracker;
 
-  /** Wraps a client whose last contact with the leader was at or after the given time. */
+  /** Wraps a client that last contacted the leader at {@code leaderContactNanos} or later. */
   Session(
       ZooKeeper handle, Environment environment, Duration commandTimeout, long leaderContactNanos) {
     this.handle = handle;
@@ -55,7 +55,7 @@ final class Session {
   /** A write's result, and the earliest time at which the session can now expire. */
   record WriteResult<T>(T value, long aliveUntilNanos) {}
 
-  @SuppressWarnings("ReferenceEquality") // Each session has its own handle.
+  @SuppressWarnings("ReferenceEquality") // Each session has its own ZooKeeper instance.
   boolean usesHandle(ZooKeeper other) {
     return handle == other;
   }
@@ -213,7 +213,7 @@ final class Session {
                 null));
   }
 
-  /** Removes a watch. If the request is lost, the watch ends with the node or the session. */
+  /** Removes a watch. If this fails, the watch stays until it fires or the session ends. */
   void unwatch(String path, Watcher watcher) {
     handle.removeWatches(
         path, watcher, Watcher.WatcherType.Data, true, (code, asked, context) -> {}, null);

@@ -9,19 +9,19 @@ import java.util.ArrayDeque;
 /** Computes the earliest time at which a session can expire, from its replies. Not thread-safe. */
 final class SessionExpiryTracker {
   /*
-   * The leader expires a session after hearing nothing from it for the session timeout, T. It
-   * learns of a request to a follower from that follower's next report, up to half a tick later. A
-   * follower that has lost its leader still answers reads for several ticks, so a successful read
-   * proves nothing about the session's expiry.
+   * The leader expires a session after hearing nothing from it for the session timeout, T. If the
+   * client is connected to a follower, the leader learns of its requests from the follower's next
+   * report, up to half a tick (ZooKeeper's tickTime) later. A follower that has lost its leader
+   * still answers reads for several ticks, so a successful read proves nothing about the expiry.
    *
    * A successful write does. It reaches the leader on the same channel as the reports, and is
-   * rejected if the session is expiring. If a write that was sent at time b succeeds, the leader
-   * knows of all requests before b - T/4, because T is at least two ticks, and changing servers
-   * also contacts the leader. If the last of those was sent at time a, the session lasts until at
-   * least a + T.
+   * rejected if the session is expiring. T is at least two ticks, so a report is at most T/4 late.
+   * After a successful write, the leader therefore knows of every request that was sent at least
+   * T/4 before the write. If the client changed servers meanwhile, that also contacted the leader.
+   * The session lasts for at least T after the last of those requests was sent.
    *
-   * A process that was paused for most of T has no recent a, so it gets no guarantee until it has
-   * been sending requests for another T/4.
+   * A process that was paused for most of T has sent no recent request, so it gets no guarantee
+   * until it has been sending requests for another T/4.
    */
   private static final int MAX_SAMPLES = 64;
 
@@ -35,7 +35,6 @@ final class SessionExpiryTracker {
     this.leaderContactNanos = leaderContactNanos;
   }
 
-  /** Records a reply to a request that was sent at the given time. */
   void recordReply(long sentNanos) {
     Long last = requestTimes.peekLast();
     // Skip a sample that is close to the last one, so that a few samples cover the whole timeout.

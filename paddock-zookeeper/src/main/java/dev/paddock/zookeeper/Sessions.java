@@ -68,7 +68,8 @@ final class Sessions {
 
   /**
    * Returns a lower bound for the leader's last contact with a session. Creating a session contacts
-   * the leader. For a session that predates this store, the bound relies on the client's pings.
+   * the leader, so this is the session's earliest start. For a session that predates this store, it
+   * assumes that one of the client's pings reached the leader in the last 7/12 of the timeout.
    */
   private long leaderContactNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();
@@ -95,7 +96,7 @@ final class Sessions {
     }
   }
 
-  /** Records that the session was lost, so the next session must begin after this moment. */
+  /** Records the time of a session loss, as the earliest possible start of the next session. */
   void onLost() {
     lock.lock();
     try {

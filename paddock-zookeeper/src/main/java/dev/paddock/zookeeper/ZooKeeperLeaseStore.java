@@ -43,8 +43,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
    *          node's czxid, session and owner. A read alone could be answered by a partitioned
    *          server. SessionExpiryTracker computes how long the session then lasts.
    * RELEASE  Confirms the session, checks the owner, then deletes the node. This is not atomic, but
-   *          it is safe unless someone deletes nodes by hand. Our node disappears only through our
-   *          own deletes, which never overlap, or with the session, and then the delete fails too.
+   *          it is safe unless someone deletes nodes by hand. Our own releases never overlap, so
+   *          the node can vanish after the check only if the session ends, which fails the delete.
    *
    * A request is never repeated in a later session. A lease belongs to the session that created it,
    * and counts as lost in any other session, even while its node still exists.
@@ -137,8 +137,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /**
-   * Returns half the session timeout, because a successful write proves that a healthy session
-   * lasts at least that long.
+   * Returns half the session timeout. A lease must not outlast its session, and {@link
+   * SessionExpiryTracker} can guarantee that much time for a healthy session after a write.
    */
   @Override
   public Duration leaseTimeMax() {
@@ -151,8 +151,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /**
-   * Returns the lease time, capped at the session's earliest possible expiry, less 1% and 2 ms for
-   * clock drift.
+   * Returns how long after {@code sentNanos} the holder may rely on a lease. This is the lease
+   * time, or less if the session could expire sooner, minus 1% and 2 ms for clock drift.
    */
   static long validMillis(long leaseMillis, long sentNanos, long aliveUntilNanos) {
     long millis = Math.min(leaseMillis, TimeUnit.NANOSECONDS.toMillis(aliveUntilNanos - sentNanos));
@@ -163,7 +163,6 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return CompletableFuture.failedFuture(error);
   }
 
-  /** Converts any failure of the stage to a {@link StoreException}. */
   private static <T> CompletableFuture<T> translateErrors(
       String operation, String name, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -253,7 +252,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (!known.mayHaveHappened()) {
               acquisitions.remove(request.owner(), own);
             }
-            // Do not delete the node here. If it may have been created, LeaseLock sends a release.
+            // Leave the cleanup to LeaseLock, which sends a release if the node may exist.
             result.completeExceptionally(known);
           }
         });
@@ -475,7 +474,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
   }
 
-  /** Schedules a release. Nodes have no TTL, so retries go on after the LeaseLock gives up. */
+  /** Schedules a release. Nodes have no TTL, so this store retries even if LeaseLock gives up. */
   private void scheduleRelease(Acquisition own) {
     if (closed.get() || !own.retryScheduled().compareAndSet(false, true)) {
       return;
@@ -660,13 +659,13 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     acquisitions.clear();
     if (ownedClientFactory != null && holding && !ownedClientFactory.isInUse()) {
       // Delay the close until the held leases have expired. A client from the application's
-      // ZookeeperFactory cannot disconnect without ending its session, which would release them.
+      // ZookeeperFactory cannot disconnect without ending its session, which frees the leases.
       CompletableFuture.delayedExecutor(leaseTimeMax.toNanos(), TimeUnit.NANOSECONDS)
           .execute(client::close);
     } else if (ownedClientFactory != null) {
       if (holding) {
-        // Leave the session open. Holders may still be working, and closing it would let others
-        // acquire their locks.
+        // Disconnect without closing the session. Closing it would free locks whose holders may
+        // still be working.
         ownedClientFactory.detachAllAndClose();
       }
       client.close();

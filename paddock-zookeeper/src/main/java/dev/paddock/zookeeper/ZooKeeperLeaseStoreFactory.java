@@ -145,7 +145,6 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     return customizer.apply(builder).build();
   }
 
-  /** Gives a node's creator all permissions, and other users none. */
   private static final class CreatorOnlyAcl implements ACLProvider {
     @Override
     public List<ACL> getDefaultAcl() {

@@ -28,13 +28,14 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
  *
  * <p>An explicit {@code leaseTime} must be between 100 ms and <b>half the session timeout</b>,
  * which gives 15 seconds with {@link #connect}. For longer work, use {@link
- * dev.paddock.LeaseOptions#renewFor}. The default lease time of 30 seconds is covered by renewal.
+ * dev.paddock.LeaseOptions#renewFor}. The default lease time of 30 seconds may exceed the limit,
+ * because Paddock renews a shorter lease to reach it.
  *
  * <p>If ZooKeeper is slow or has no quorum, operations fail within three command timeouts. Without
  * a connection they fail immediately. A holder is notified before its lease ends, or as soon as its
  * session is lost. A new session never takes over the leases of an old one.
  *
- * <p>Closing a lock does not release its leases.
+ * <p>Closing a {@code LeaseLock} does not release its leases.
  *
  * <p>The factories connect in {@link dev.paddock.LeaseLock.Builder#build()} and can be used for
  * several locks. They are thread-safe, and their {@code toString} shows no credentials.
@@ -45,8 +46,8 @@ public final class ZooKeeperLeases {
   private ZooKeeperLeases() {}
 
   /**
-   * Returns a factory that creates its own Curator client for each lock, and closes it with the
-   * lock. The client asks for a session timeout of 30 seconds.
+   * Returns a factory that creates its own Curator client for each {@code LeaseLock}, and closes
+   * the two together. The client asks for a session timeout of 30 seconds.
    *
    * @param uri {@code zookeeper://user:password@host:2181,host:2181/path}. The optional path is the
    *     parent of Paddock's nodes, and is created if it is missing. Credentials are optional and
@@ -63,8 +64,8 @@ public final class ZooKeeperLeases {
    * Like {@link #connect(String)}, but lets you configure the Curator client.
    *
    * @param uri as for {@link #connect(String)}
-   * @param options sets the session timeout, ACLs or TLS, once for each lock. Set command and
-   *     connect timeouts on {@link dev.paddock.LeaseLock.Builder} instead.
+   * @param options sets the session timeout, ACLs or TLS, once for each {@code LeaseLock}. Set
+   *     command and connect timeouts on {@link dev.paddock.LeaseLock.Builder} instead.
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */
@@ -76,8 +77,8 @@ public final class ZooKeeperLeases {
 
   /**
    * Returns a factory that uses your own client, with its session, namespace and ACLs. Paddock
-   * never closes the client. Leases that are still held when the lock is closed are freed when
-   * their time is up, provided the client is still open.
+   * never closes the client. Leases that are still held when the {@code LeaseLock} is closed are
+   * freed when their time is up, provided the client is still open.
    *
    * @param client a started client
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}

@@ -30,13 +30,12 @@ public final class ChildJvm {
 
   /** Receives the standard output of a process, on one thread. */
   public interface Listener {
-    /** Called for each line that the process prints. */
     void onLine(String line);
 
-    /** Called if reading fails unexpectedly or {@link #onLine} throws. No more lines follow. */
+    /** Called if reading fails or {@link #onLine} throws, unless the process was told to exit. */
     void onReadFailure(String message);
 
-    /** Called when the output ends or becomes unreadable, unless the process was told to exit. */
+    /** Called when no more lines will follow, unless the process was told to exit. */
     void onUnexpectedEnd();
   }
 
@@ -63,10 +62,9 @@ public final class ChildJvm {
   }
 
   /**
-   * Starts a process. The caller redirects its standard error, or calls {@link #forwardErrors}.
+   * Starts a process. The caller must redirect its standard error or call {@link #forwardErrors}.
    *
    * @param name its name in messages, such as {@code "process 3"}
-   * @throws IOException if it can't be started
    */
   public static ChildJvm start(String name, ProcessBuilder builder, Listener listener)
       throws IOException {
@@ -78,7 +76,7 @@ public final class ChildJvm {
   /**
    * Copies the child's standard error to {@code target} in the background.
    *
-   * @param stop checked before each burst of lines; copying ends if it returns true
+   * @param stop ends the copying if true; not checked between lines that arrive together
    */
   public void forwardErrors(PrintStream target, BooleanSupplier stop) {
     inBackground(name + " errors", () -> copyErrors(target, stop));
@@ -126,12 +124,10 @@ public final class ChildJvm {
     return process.pid();
   }
 
-  /** Returns whether the process exists, even if it is paused. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** Writes a line to the child's standard input. */
   public void sendLine(String line) throws IOException {
     input.write(line);
     input.newLine();
@@ -163,7 +159,6 @@ public final class ChildJvm {
     }
   }
 
-  /** Resumes the process after {@link #pause()} (SIGCONT). */
   public void resume() throws IOException, InterruptedException {
     Process helper = pause;
     if (helper != null) {
@@ -202,7 +197,6 @@ public final class ChildJvm {
     }
   }
 
-  /** Kills the process without waiting for it to exit. */
   public void destroy() {
     expectedToEnd.set(true);
     process.destroyForcibly();

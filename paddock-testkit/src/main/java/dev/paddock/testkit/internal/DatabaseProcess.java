@@ -80,8 +80,8 @@ public final class DatabaseProcess {
   }
 
   /**
-   * Starts PgBouncer in transaction mode. It offers the server's {@code postgres} database under
-   * that name, and as {@code single} with a pool of one connection.
+   * Starts PgBouncer in transaction mode. It exposes the server's {@code postgres} database under
+   * two names: {@code postgres}, and {@code single}, which has a pool of one connection.
    */
   public static DatabaseProcess pgBouncer(int postgresPort)
       throws IOException, InterruptedException {

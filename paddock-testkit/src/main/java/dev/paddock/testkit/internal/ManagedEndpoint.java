@@ -60,7 +60,7 @@ public final class ManagedEndpoint implements AutoCloseable {
     return List.of("EVAL", "return {err = ARGV[1]}", "0", text);
   }
 
-  /** Rewrites the source of an EVAL, and makes EVALSHA fall back to EVAL. */
+  /** Rewrites the script of an EVAL. Fails an EVALSHA with NOSCRIPT, so the client sends EVAL. */
   public static List<String> withScript(List<String> words, UnaryOperator<String> rewrite) {
     if (words.get(0).equals("EVAL")) {
       words.set(1, rewrite.apply(words.get(1)));
@@ -93,7 +93,7 @@ public final class ManagedEndpoint implements AutoCloseable {
         chunk -> chunk.replaceAll("redis_version:\\d\\.\\d", "redis_version:" + version);
   }
 
-  /** Stops forwarding on the current connections without closing them, as a NAT gateway may. */
+  /** Silently drops all traffic on the current connections, as a NAT gateway sometimes does. */
   public void blackHoleConnections() {
     sessions.forEach(session -> session.replacementCommand = List.of());
   }

@@ -29,12 +29,7 @@ public final class ScheduledJob {
 
   private ScheduledJob() {}
 
-  /**
-   * Checks that exactly one instance runs the job, each time.
-   *
-   * @param connect opens one instance's lock
-   * @throws Exception if an instance fails
-   */
+  /** Checks that exactly one instance runs each job. {@code connect} opens an instance's lock. */
   public static void assertRunsOnce(Supplier<LeaseLock> connect) throws Exception {
     List<LeaseLock> instances = new ArrayList<>();
     ExecutorService threads = Executors.newFixedThreadPool(INSTANCES);
@@ -54,7 +49,7 @@ public final class ScheduledJob {
     }
   }
 
-  /** Retries a first acquire, because class loading on a busy machine can outlast the timeout. */
+  /** Acquires a lock with retries, because class loading can make the first attempts time out. */
   private static void warmUp(LeaseLock lock, String name) {
     for (int tries = 1; ; tries++) {
       try {

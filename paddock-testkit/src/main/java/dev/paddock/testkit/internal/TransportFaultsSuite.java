@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests how a Redis client handles broken connections and a hung server. Each client's module
- * extends this class, because its transport is package-private.
+ * Tests how a Redis client handles broken connections and a hung server. The subclasses live in the
+ * client modules, because each client's transport class is package-private.
  */
 @NullMarked
 @Timeout(120)

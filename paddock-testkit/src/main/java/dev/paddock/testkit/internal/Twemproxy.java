@@ -14,8 +14,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A twemproxy on the loopback interface, in front of one server. It closes a connection on any
- * command that it does not support. Skips the calling test if the program is missing, unless {@code
- * PADDOCK_TWEMPROXY} names it.
+ * command that it does not support. {@code PADDOCK_TWEMPROXY} can give the program's path. Without
+ * that variable, the calling test is skipped if the program is not installed.
  */
 @NullMarked
 public final class Twemproxy implements AutoCloseable {

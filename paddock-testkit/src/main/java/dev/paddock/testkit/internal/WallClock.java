@@ -11,14 +11,12 @@ import java.util.concurrent.TimeUnit;
 public final class WallClock {
   private WallClock() {}
 
-  /** Returns the microseconds since the epoch. */
   public static long micros() {
     Instant now = Instant.now();
     return TimeUnit.SECONDS.toMicros(now.getEpochSecond())
         + TimeUnit.NANOSECONDS.toMicros(now.getNano());
   }
 
-  /** Sleeps until the given wall-clock time, or returns immediately if it has passed. */
   public static void sleepUntil(long atMicros) throws InterruptedException {
     for (long left = atMicros - micros(); left > 0; left = atMicros - micros()) {
       TimeUnit.MICROSECONDS.sleep(left);
