@@ -17,9 +17,9 @@ import org.springframework.util.ClassUtils;
  *
  * <p>Inside the method, {@code Tracer.currentSpan()} is the load span, but the current observation
  * is still the caller's. The span of a future or publisher ends with its result. A publisher takes
- * its parent from the subscriber's context and leaves that context unchanged, so its asynchronous
- * requests appear beside the load span. Work on the method's own executor needs Spring's usual
- * context propagation.
+ * its parent span from the subscriber's context and leaves that context unchanged, so its
+ * asynchronous requests appear beside the load span. Work on the method's own executor needs
+ * Spring's usual context propagation.
  */
 public class CallTrace {
   public static final CallTrace NONE = new CallTrace();
@@ -35,7 +35,7 @@ public class CallTrace {
 
   CallTrace() {}
 
-  /** Returns a source of traces, each of which captures the span of the thread that asks for it. */
+  /** Returns a supplier of traces. A trace's parent is the calling thread's current span. */
   public static Supplier<CallTrace> source(BeanFactory beans) {
     return ClassUtils.isPresent(TRACER, CallTrace.class.getClassLoader())
         ? ObservedCall.sourceIn(beans)
@@ -51,7 +51,6 @@ public class CallTrace {
     return null;
   }
 
-  /** Runs a method inside a load span, and passes on whatever it throws. */
   public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
     return method.run();
   }

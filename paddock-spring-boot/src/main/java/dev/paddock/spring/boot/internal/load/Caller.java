@@ -19,9 +19,9 @@ import reactor.util.context.ContextView;
 
 /** Describes a cached call: its method and arguments, and its connection and transaction state. */
 public final class Caller {
-  /** A call of an annotated method. */
+  /** An intercepted call of an annotated method, which can describe itself as a caller. */
   public interface Source {
-    /** The call that the interceptor is serving on this thread. It is null inside the method. */
+    /** The call that the interceptor is serving on this thread, or null while the method runs. */
     CallLocal<Source> CURRENT = new CallLocal<>();
 
     Caller caller();
@@ -39,7 +39,6 @@ public final class Caller {
   private final boolean hasDeferredPuts = ExpectedPut.anyAwaitsCommit();
   private final CallTrace trace;
 
-  /** Describes a call that the current thread is making. */
   public Caller(Object method, @Nullable Object[] args, CallTrace trace) {
     this(
         method,

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
-/** A key whose value the application reads and writes, and whose misses run a {@link ClaimLoop}. */
+/** A key whose value the application stores, while a {@link ClaimLoop} decides who loads it. */
 public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private final dev.paddock.Cache<?, ?> engine;
   private final Object id;
@@ -33,7 +33,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   /** Whether this thread holds the key's lease from an earlier call in its transaction. */
   private boolean holdsLease;
 
-  /** Whether the value is put without a lease, because the transaction holds too many already. */
+  /** Whether the value is put without a lease, because the transaction holds too many leases. */
   private boolean putsWithoutLease;
 
   private boolean changesAtCommit;
@@ -46,7 +46,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     this.sharingScope = sharingScope;
   }
 
-  /** Identifies a store's key within this process, for annotations and cache-asides alike. */
+  /** Returns a key's ID in this process, which annotated methods and cache-aside calls share. */
   public static Object idOf(Object store, byte[] engineKey) {
     return List.of(store, ByteBuffer.wrap(engineKey));
   }
@@ -78,8 +78,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       @Nullable OpenLoad parent,
       CompletableFuture<?> cancelled) {
     Hit<Object> hit = hitToRefresh();
-    // A caller that holds a database connection, as in a reactive transaction, does not refresh
-    // early.
+    // Skip the early refresh if the caller holds a connection, as a reactive transaction does.
     return hit != null && caller.get().holdsConnection()
         ? CompletableFuture.<@Nullable Object>completedFuture(hit.value())
         : new ClaimLoop<>(this, caller, parent, hit).retrieve(loader, cancelled);

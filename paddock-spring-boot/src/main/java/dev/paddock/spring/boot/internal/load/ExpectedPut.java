@@ -43,7 +43,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   private boolean reachedWriter;
   private boolean committing;
 
-  /** How many of the transaction's earlier puts of this key must be skipped. */
+  /** The number of deferred puts of this key to drop, because a later load has superseded them. */
   private int outdatedPuts;
 
   private ExpectedPut(Object id, OpenLoad load, Fill fill) {
@@ -97,10 +97,9 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /**
-   * Returns the loads whose leases this thread's write must not revoke: those that it is running,
-   * and those of the transaction that it is committing.
-   *
-   * @param ranges the engine's keys or patterns that are being written in that store
+   * Returns the grants of the loads that this thread's write must not revoke: the loads that the
+   * thread is running, and those whose transaction it is committing.
+   * @param ranges the engine's keys or patterns that are being written in {@code store}
    */
   public static List<Grant> ownGrants(Object store, Collection<KeyRange> ranges) {
     List<Grant> grants = OpenLoad.grants();
@@ -127,7 +126,6 @@ public final class ExpectedPut implements TransactionSynchronization {
     return !deferredPuts().isEmpty() || CacheTransaction.deferredFills() > 0;
   }
 
-  /** Returns whether this thread has reached the limit of loads that wait for a commit. */
   static boolean isDeferredLimitReached() {
     return deferredPuts().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
   }
@@ -145,7 +143,7 @@ public final class ExpectedPut implements TransactionSynchronization {
     return open;
   }
 
-  /** Runs a put whose value takes the place of the one that the transaction loaded earlier. */
+  /** Runs a put that supersedes the value which this transaction loaded earlier for the key. */
   static void replaceValue(Object id, Runnable put) {
     ExpectedPut expected = deferredPuts().get(id);
     if (expected != null) {

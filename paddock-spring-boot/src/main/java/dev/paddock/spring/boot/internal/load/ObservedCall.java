@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Traces a call with spans, whose tags follow those of {@code PaddockObservations}. They never
- * include the cache key, which may be a token. It starts no observation, because that would capture
- * the tags that the method means to add to its caller's observation.
+ * Traces a call with spans, whose tags follow those of {@code PaddockObservations}. Spans never
+ * include the cache key, which may be a secret. This class starts no observation, which would
+ * capture the tags that the method means to add to its caller's observation.
  */
 @SuppressWarnings("try") // Scopes are only opened and closed.
 final class ObservedCall extends CallTrace {
@@ -102,7 +102,7 @@ final class ObservedCall extends CallTrace {
             });
   }
 
-  /** Starts a span. Returns null if the caller has none, or the registry rejects the name. */
+  /** Starts a span. Returns null if there is no parent span, or the registry rejects the name. */
   private @Nullable Span start(String name, String verb, String cache) {
     if (parent == null || Observation.createNotStarted(name, registry).isNoop()) {
       return null;

@@ -21,7 +21,7 @@ import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrap
 
 /** Runs one caller's method for one key, and hands its result to Spring's put. */
 public final class SharedLoad {
-  /** A cached method. It receives the innermost load, so that it can pass it to nested calls. */
+  /** A cached method. Its argument is the innermost load, which is the parent of nested loads. */
   public interface Method<T extends @Nullable Object> extends Function<@Nullable OpenLoad, T> {}
 
   private final ProtectedEntry entry;
@@ -80,7 +80,7 @@ public final class SharedLoad {
   public void storeWithoutLease(@Nullable Object value) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      // Leave the put to the enclosing load of this key, or that could not store its own result.
+      // Leave the put to the enclosing load of this key, because a put now would revoke that load.
       deferToOuterLoad(outer, value);
     } else if (cacheable.test(value)) {
       entry.putWithoutLease(() -> put.accept(value));

@@ -29,7 +29,7 @@ public final class TaskDecorators {
     }
     List<TaskDecorator> all = beans.orderedStream().toList();
     if (!all.isEmpty()) {
-      // CompositeTaskDecorator is missing before Spring Framework 6.1.
+      // Chain the decorators by hand, because CompositeTaskDecorator needs Spring Framework 6.1.
       return task -> {
         Runnable decorated = task;
         for (TaskDecorator each : all) {

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key whose load cannot be shared, as in an outage. Each caller runs the method within the load
- * limit, and then Spring's put if {@code stores} is set.
+ * A key whose load cannot be shared, for example during a Redis outage. Each caller runs the method
+ * within the load limit, and then runs Spring's put if {@link #stores} is true.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Object id)
@@ -37,7 +37,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
             .get(load -> load.run(method::get));
   }
 
-  /** Starts a method within a cache's load limit. Cancelling the result gives up its wait. */
+  /** Starts a method once it has a load permit. Cancelling the result stops waiting for one. */
   public static CompletableFuture<@Nullable Object> start(
       dev.paddock.Cache<?, ?> engine, Supplier<CompletableFuture<@Nullable Object>> method) {
     CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
@@ -77,7 +77,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
     }
   }
 
-  /** Returns a store that releases the load permit before its put, which may time out. */
+  /** Releases the load permit before the put, because the put may block until it times out. */
   @Override
   public Store open(OpenLoad load) {
     return put -> {

@@ -4,14 +4,12 @@
  */
 /**
  * One caller's load of one key: its method, its put, and what is known about the caller.
- *
- * <p>{@code ExpectedPut} recognizes the put that ends a load. An {@code UnsharedEntry} only takes a
- * permit.
- *
- * <p>{@code CallTrace} and {@code ObservedCall} make spans with the {@code Tracer} bean, and start
- * no observation. A method may add key values to the current observation. If that were the load's,
- * the request's timer would lose them, and the load's timer would have varying tag keys, which
- * Prometheus rejects.
+ * <p>{@code ExpectedPut} recognizes the put that ends a load. {@code UnsharedEntry} applies the
+ * load limit to a load that cannot be shared.
+ * <p>{@code CallTrace} and {@code ObservedCall} create spans with the {@code Tracer} bean, and
+ * start no observation. If a load had its own observation, the tags that its method adds would go
+ * to the load's timer instead of the request's. The load's timer would then have varying tag keys,
+ * which Prometheus rejects.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.load;

@@ -31,7 +31,7 @@ final class LeasedCall {
   /** This call's lease, followed by those of the calls around it. */
   final List<SharedLease> leases;
 
-  /** Completes when the call has ended and, unless other calls share it, released its lease. */
+  /** Completes when the call has ended and has given up its share of the lease. */
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   private final LeasedMethod method;
@@ -69,7 +69,7 @@ final class LeasedCall {
   }
 
   void onJoinedTransaction() {
-    // A nested call does not release the lock, so only the outermost call is checked.
+    // Check only the outermost call, because the lock stays held until that call has ended.
     if (!nested) {
       method.transactionWarning.onCall();
     }

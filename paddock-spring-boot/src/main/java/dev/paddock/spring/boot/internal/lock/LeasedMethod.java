@@ -149,7 +149,6 @@ public final class LeasedMethod {
     }
   }
 
-  /** Handles a taken lock: throws if {@code whenHeld} is FAIL, and otherwise logs the skip. */
   void failOrLogSkip(String name) {
     if (failWhenHeld) {
       throw timeoutException(name);

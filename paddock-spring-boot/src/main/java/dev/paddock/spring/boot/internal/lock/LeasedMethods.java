@@ -90,7 +90,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     if (found == null) {
       Method specific = AopUtils.getMostSpecificMethod(method, target);
       Leased leased = AnnotatedElementUtils.findMergedAnnotation(specific, Leased.class);
-      // Avoids computeIfAbsent, because parsing can create beans, which reenters this method.
+      // Avoid computeIfAbsent, because parsing can create beans, which reenters this method.
       found = leased == null ? Optional.empty() : Optional.of(parse(leased, specific, target));
       methodCache.put(key, found);
     }
@@ -111,9 +111,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     }
   }
 
-  /**
-   * Returns a future that completes when all currently running {@code @Leased} calls have ended.
-   */
+  /** Returns a future that completes when the calls that are running now have ended. */
   CompletableFuture<?> whenCallsEnd() {
     return CompletableFuture.allOf(
         runningCalls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));

@@ -83,9 +83,7 @@ public final class LeasedProxyCheck
     return bean;
   }
 
-  /**
-   * Checks the beans that post-processing misses: early beans, and proxies in dependency cycles.
-   */
+  /** Checks what post-processing misses: early beans, and proxies in dependency cycles. */
   @Override
   public void afterSingletonsInstantiated() {
     for (String name : beans.getSingletonNames()) {

@@ -55,7 +55,8 @@ final class LeasedPublishers {
     if (former.isEmpty()) {
       return acquire(method, request, () -> method.failOrLogSkip(request.name));
     }
-    // The outer call has ended, so wait for its release. A nested call fails instead of skipping.
+    // The enclosing call has ended, so wait until its lease is released and acquire a new one. If
+    // another owner has taken the lock by then, fail instead of skipping the nested work.
     Runnable fail =
         () -> {
           throw method.timeoutException(request.name);

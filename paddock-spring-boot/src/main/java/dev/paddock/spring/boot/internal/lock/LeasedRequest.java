@@ -26,12 +26,6 @@ final class LeasedRequest {
   private final List<SharedLease> enclosingLeases;
   private final Set<LeasedCall> runningCalls;
 
-  /**
-   * Creates a request without sending it.
-   *
-   * @param enclosingLeases the leases under which the caller runs
-   * @param runningCalls the set of calls in progress, which this call joins while it runs
-   */
   LeasedRequest(
       LeasedMethod method,
       String name,

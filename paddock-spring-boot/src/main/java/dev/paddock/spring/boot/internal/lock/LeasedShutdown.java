@@ -119,7 +119,7 @@ public final class LeasedShutdown
     return 1;
   }
 
-  /** Waits for running calls if locks use a Jedis or Redisson factory, which is about to stop. */
+  /** Waits for running calls if there is a Jedis or Redisson factory, which is about to stop. */
   @Override
   public void stop() {
     if (Beans.existing(beans, RedisConnectionFactory.class).stream()

@@ -12,7 +12,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
-/** The lock of a ShedLock job whose caller already holds the lease, as through {@code @Leased}. */
+/** The lock of a ShedLock job that shares its caller's lease, such as a {@code @Leased} one. */
 public final class NestedShedLock extends ExtensibleShedLock {
   private final SharedLease sharedLease;
 

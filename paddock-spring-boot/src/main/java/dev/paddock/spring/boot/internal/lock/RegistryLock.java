@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
 
 /**
- * A reentrant, thread-owned lock on a lease. A registry has one instance per name, which keeps the
- * threads of this process apart even after the lease was lost.
+ * A reentrant, thread-owned lock that is backed by a lease. A registry has one instance per name,
+ * so the threads of this process still exclude each other after the lease was lost.
  */
 public class RegistryLock implements Lock {
   private static final Log log = LogFactory.getLog(RegistryLock.class);
@@ -110,7 +110,7 @@ public class RegistryLock implements Lock {
       return true;
     }
     if (own != null && own.timedLease == null) {
-      // Throw, because on false LockRegistryLeaderInitiator would step down without unlocking.
+      // Do not return false: LockRegistryLeaderInitiator would then step down without unlocking.
       throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
     }
     Duration expiry = settings.renewsTimedLocks().getAsBoolean() ? null : ttl;
@@ -130,7 +130,7 @@ public class RegistryLock implements Lock {
           hold.begin(own);
           return true;
         }
-        // Release and wait, because a local thread that lost its lease has not unlocked yet.
+        // Another local thread lost its lease but has not unlocked yet, so release ours and wait.
         hold.release();
         if (other != null) {
           var unused =

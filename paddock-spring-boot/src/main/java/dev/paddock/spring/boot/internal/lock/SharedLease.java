@@ -17,16 +17,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * A lease that its holder shares with nested calls. The last of them to leave releases it, because
- * a nested future or publisher can outlive the holder's own call. An adapter's unlock can therefore
- * return without freeing the lock. Thread-safe.
- *
+ * A lease that its holder shares with nested calls. The last call to end releases it, because a
+ * nested future or publisher can outlive the holder's own call. Unlocking a ShedLock or registry
+ * lock can therefore return without releasing the lease. Thread-safe.
  * <p>Making the outer call wait would deadlock nested work that depends on the outer call's return.
- * A separate lease would deadlock an outer call that waits for the nested result.
- *
- * <p>Asynchronous nested calls can run concurrently with each other and with the outer call. Only a
- * thread or a Reactor context marks a call as nested, because otherwise unrelated threads could
- * share a lock. {@link LeaseLock} is not reentrant, because its callers can pass the lease on.
+ * Giving a nested call its own lease would deadlock an outer call that waits for the nested result.
+ * <p>Asynchronous nested calls can run concurrently with each other and with the outer call. A call
+ * is nested only if it finds the lease on its thread or in its Reactor context, so unrelated
+ * threads never share a lock. {@link LeaseLock} itself is not reentrant, because its callers can
+ * pass the lease on.
  */
 public final class SharedLease implements WorkScope.Sharing {
   final Lease lease;
@@ -34,7 +33,7 @@ public final class SharedLease implements WorkScope.Sharing {
   /** The outcome of the release after the last sharing call ends. May complete on any thread. */
   final CompletableFuture<LeaseOutcome> released = new CompletableFuture<>();
 
-  /** Whether ShedLock acquired this lease. It expects a second request for the lock to fail. */
+  /** Whether ShedLock acquired this lease. If so, a nested ShedLock request must not share it. */
   final boolean heldByShedLock;
 
   private final Object issuingLock;
@@ -46,7 +45,6 @@ public final class SharedLease implements WorkScope.Sharing {
   private int userCount = 1;
   private long holdEndNanos = System.nanoTime();
 
-  /** Counts the holder as the first user. */
   SharedLease(Object issuingLock, Lease lease) {
     this(issuingLock, lease, false);
   }
@@ -103,7 +101,7 @@ public final class SharedLease implements WorkScope.Sharing {
    * Ends one call's share of the lease, and releases the lease if that was the last. The future may
    * complete on the store's I/O thread.
    *
-   * @param hold how long from now others must stay out, whoever releases the lease
+   * @param hold how long from now the lock must stay taken, even if another call releases the lease
    * @return how the lease ended; while other users remain, a valid lease counts as released
    */
   CompletableFuture<LeaseOutcome> leave(Duration hold) {

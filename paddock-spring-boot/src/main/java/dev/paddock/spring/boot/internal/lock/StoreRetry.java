@@ -30,7 +30,7 @@ public final class StoreRetry {
     this(Duration.ZERO, System::nanoTime);
   }
 
-  /** Starts the retry period. A wait time above zero replaces the default limit. */
+  /** Allows retries from now for {@code waitTime}, or for the default timeout if that is zero. */
   StoreRetry(Duration waitTime, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     deadlineNanos =
@@ -69,8 +69,8 @@ public final class StoreRetry {
   }
 
   /**
-   * Waits up to 10 seconds for a release to reach the store. The engine's background retries stop
-   * when the lock is closed, which may be the application's next step.
+   * Waits up to 10 seconds for a release to reach the store. The engine retries in the background,
+   * but only until the {@code LeaseLock} is closed, which the application may do next.
    *
    * @param hold how long the store may keep the lease after the release
    */

@@ -16,9 +16,9 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease that a timer releases when its time to live is over. The lease itself may be longer: a
- * store has a shortest lease, an extension never shortens one, and a lease that is shorter than a
- * round trip is never granted. Thread-safe.
+ * A lease that a timer releases when its time to live is over. The store's own expiry may come too
+ * late, because stores have a minimum lease time, an extension never shortens a lease, and a lease
+ * must outlast a round trip to be granted. Thread-safe.
  */
 public final class TimedLease {
   public static final Duration MAX_LEASE_TIME = Duration.ofDays(365);
@@ -39,7 +39,7 @@ public final class TimedLease {
     this.lease = sharedLease.lease;
   }
 
-  /** Starts the timer of a lease that was acquired for {@link #leaseTime}. */
+  /** Starts the timer. The lease must have been acquired for {@code leaseTime(timeToLive)}. */
   public static TimedLease start(SharedLease lease, Duration timeToLive) {
     TimedLease timed = new TimedLease(lease);
     timed.scheduleExpiry(System.nanoTime() + capAtMax(timeToLive).toNanos());

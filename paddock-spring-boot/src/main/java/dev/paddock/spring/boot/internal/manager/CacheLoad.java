@@ -71,9 +71,7 @@ final class CacheLoad {
     return answer instanceof CacheLoad && answer != this;
   }
 
-  /**
-   * Returns the original object for this caller's own result, and applies {@code copy} to others.
-   */
+  /** Returns the loader's original if this caller loaded the answer, else applies {@code copy}. */
   @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == givenToEngine ? original : copy.apply(answer);
   }

@@ -35,7 +35,6 @@ public final class CacheMethods {
     return types.computeIfAbsent(cache, ValueTypes::new);
   }
 
-  /** Returns the names of the caches that methods use, or that have been asked for. */
   Set<String> caches() {
     return Set.copyOf(types.keySet());
   }
@@ -67,7 +66,7 @@ public final class CacheMethods {
         }
         if (cacheable) {
           cacheableMethods(cache).add(name);
-          // Add the name with the declaring class too, because a transaction may use either name.
+          // Spring may name a transaction after the declaring class, so add that name too.
           cacheableMethods(cache)
               .add(method.getDeclaringClass().getName() + "." + method.getName());
         }

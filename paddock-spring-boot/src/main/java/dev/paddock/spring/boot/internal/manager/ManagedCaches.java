@@ -248,10 +248,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     return new TreeSet<>(caches.keySet());
   }
 
-  /**
-   * Applies a default unless a property or customizer has set the option. Returns whether it was
-   * applied.
-   */
+  /** Applies a default. Returns false if a property or customizer has already set the option. */
   private static boolean trySetDefault(Runnable setter) {
     try {
       setter.run();

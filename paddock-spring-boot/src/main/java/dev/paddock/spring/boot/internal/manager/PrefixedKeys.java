@@ -36,7 +36,6 @@ final class PrefixedKeys implements KeyFormat<Object> {
     return settings.computesPrefix() ? new BoundKey(settings.computedPrefix(), key) : key;
   }
 
-  /** Returns the tag of the calling thread's prefix, or null if it has none. */
   @Nullable String currentTag() {
     return tag(settings.computedPrefix());
   }
@@ -83,7 +82,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   private Object convert(Object key) {
     Class<?> type = key.getClass();
-    // Do not convert JDK types or records, because that would change the keys of stored values.
+    // Skip converters for these types, or the keys of values that are already stored would change.
     if (type.getClassLoader() == null || key instanceof SimpleKey || key instanceof Record) {
       return key;
     }

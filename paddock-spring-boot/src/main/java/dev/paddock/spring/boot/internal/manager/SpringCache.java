@@ -112,7 +112,7 @@ public final class SpringCache implements Cache, NativeCaching {
   public @Nullable ValueWrapper get(Object key) {
     Object bound = bind(key);
     ValueWrapper found = hasDeferredWrite(bound) ? null : readFresh(bound);
-    // Do not count the interceptor's own reads, because a protected load follows them.
+    // Report the miss as unprotected, unless the interceptor is reading and will protect the load.
     if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
       Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(bound).hashCode());
     }
@@ -140,7 +140,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // the caller knows what its loader returns
+  @SuppressWarnings("unchecked") // The caller knows what its loader returns.
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
     OutboxDeliveries.await();
     if (!mayStore()
@@ -197,8 +197,8 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Binds a key to the calling thread's prefix. Every read calls this, so it also checks whether
-   * caching must stop.
+   * Binds a key to the calling thread's prefix. It also disables caching if the policy requires it.
+   * That check is here because every read calls this method.
    */
   Object bind(Object key) {
     disableCachingIfRequired();
@@ -266,7 +266,6 @@ public final class SpringCache implements Cache, NativeCaching {
     }
   }
 
-  /** Returns the loader's exception if it is known, and otherwise {@code e} itself. */
   private static Throwable causeOf(LoadFailedException e) {
     Throwable cause = e.getCause();
     return cause == null ? e : Completions.unwrap(cause);
@@ -311,7 +310,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // the caller knows what its loader returns
+  @SuppressWarnings("unchecked") // The caller knows what its loader returns.
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
     var retriever = retriever(key);
     Supplier<CompletableFuture<Object>> loader =
@@ -331,7 +330,7 @@ public final class SpringCache implements Cache, NativeCaching {
       return valueLoader ->
           load(bound, newLoad(key, bound), valueLoader, Loaders.claimantOf(valueLoader));
     }
-    // Read here, so that a miss runs the method on the thread of its transaction.
+    // Read synchronously, so that a miss runs the method on the transaction's thread.
     ValueWrapper found = get(key);
     if (found != null) {
       return valueLoader -> CompletableFuture.completedFuture(found.get());
@@ -429,7 +428,7 @@ public final class SpringCache implements Cache, NativeCaching {
     try {
       putIfAbsent(key, value, policy.options.maxWait(Duration.ZERO).otherwise(Otherwise.fail()));
     } catch (PaddockException e) {
-      // The caller has its value and did not ask for this write, so it must not fail.
+      // Ignore the failure, because the caller has its value and did not ask for this write.
     }
   }
 
@@ -478,9 +477,9 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Marks a key, or all keys if it is null, as having an outbox row, in a cache that is not
-   * transaction-aware. Delivering the row removes the transaction's later puts, so those are
-   * repeated after the commit. A further change of the key replaces that repeated put.
+   * Records that a key, or the whole cache if the key is null, has an outbox row. This matters in a
+   * cache that is not transaction-aware: delivering the row evicts the transaction's later puts, so
+   * {@link #put} repeats them after the commit. Changing the key again cancels the repeated put.
    */
   private void markOutboxRow(@Nullable Object key) {
     if (!policy.transactionAware
@@ -504,8 +503,7 @@ public final class SpringCache implements Cache, NativeCaching {
     OutboxDeliveries.await();
     Object copy = value == null ? null : types.snapshot(value);
     if ((value != null && copy == null) || (check != null && !check.beforePut().join())) {
-      // The new value cannot be stored or may be outdated, but the previous one must still be
-      // removed.
+      // The new value cannot be stored or may be outdated, so only remove the previous one.
       cache.invalidate(bound);
       return;
     }
@@ -513,7 +511,8 @@ public final class SpringCache implements Cache, NativeCaching {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
-        // Evict, because the write goes on unchecked. After a store failure, the engine evicts.
+        // Evict, because the interrupted put may still reach Redis, and the check below is skipped.
+        // Store failures need no handling here, because the engine evicts the key itself.
         invalidateInBackground(bound);
       }
       throw e;
@@ -553,7 +552,7 @@ public final class SpringCache implements Cache, NativeCaching {
             },
             options.alwaysFresh());
     if (load.isUnshareable(found)) {
-      // The load that this call waited for stored nothing.
+      // Try again, because this call waited for another caller's load, which stored nothing.
       return putIfAbsent(key, value, options);
     }
     if (stored.get()) {
@@ -648,7 +647,6 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /** Clears immediately, and again after the commit if the transaction defers writes. */
   @Override
   public boolean invalidate() {
     if (recordInOutbox(null)) {

@@ -18,13 +18,12 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Wraps an application's own cache interceptor, and lets a cacheable {@link Mono} or {@link Flux}
- * load when it is subscribed to, in the context of its subscriber. For a {@code sync} operation
- * Spring itself subscribes at the call and without a context: a method that takes its user or
- * tenant from there would cache a wrong answer.
- *
- * <p>Only the load is put off. Key and condition are evaluated at the call, on the caller's thread,
- * whose thread-locals they may read.
+ * Wraps an application's own cache interceptor, so that a cacheable {@link Mono} or {@link Flux}
+ * loads on subscription, in its subscriber's Reactor context. For a {@code sync} operation, Spring
+ * would subscribe during the call, with an empty context. A method that reads its user or tenant
+ * from the context would then cache a wrong result.
+ * <p>Only the load is delayed. The key and condition are evaluated during the call, on the caller's
+ * thread, because they may read its thread-locals.
  */
 public final class SubscriberContexts implements MethodInterceptor {
   private static final ThreadLocal<@Nullable CompletableFuture<?>> SUBSCRIBED = new ThreadLocal<>();
@@ -35,7 +34,7 @@ public final class SubscriberContexts implements MethodInterceptor {
     this.cacheInterceptor = cacheInterceptor;
   }
 
-  /** Returns a future that is pending only while the current call's publisher has no subscriber. */
+  /** Returns a future that completes once this call's publisher, if any, has a subscriber. */
   static CompletableFuture<?> whenSubscribed() {
     CompletableFuture<?> subscribed = SUBSCRIBED.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;

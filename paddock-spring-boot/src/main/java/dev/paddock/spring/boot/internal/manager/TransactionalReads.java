@@ -24,8 +24,8 @@ import org.springframework.util.ClassUtils;
  * that is no older than the load.
  *
  * <p>That holds outside a transaction, in a transaction that begins with the cacheable method
- * itself, and in a read-only transaction at READ COMMITTED. Spring does not reveal whether any
- * other transaction has written, so this class assumes that it has.
+ * itself, and in a read-only transaction at READ COMMITTED. In all other cases, this class assumes
+ * that the transaction has written, because Spring cannot tell.
  */
 final class TransactionalReads {
   private static final boolean HAS_SPRING_JDBC =
@@ -43,7 +43,6 @@ final class TransactionalReads {
     this.warnings = new CacheWarnings(cache);
   }
 
-  /** Warns that results are not cached in the current transaction, once per transaction name. */
   void warnNotStored() {
     String transaction =
         Objects.toString(
@@ -61,7 +60,6 @@ final class TransactionalReads {
             + CacheWarnings.ADOPTION_ADVICE);
   }
 
-  /** Returns whether a load for this cache may be stored and shared. */
   boolean mayBeStored() {
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       return true;
@@ -78,8 +76,8 @@ final class TransactionalReads {
   }
 
   /**
-   * Returns whether a load may be stored if the outbox finds its snapshot recent enough. That
-   * requires a read-only transaction, and a load that runs on this thread.
+   * Returns whether a load may be stored, provided that the outbox finds its key unchanged. That
+   * requires a read-only transaction without cache writes, and a load that runs on this thread.
    */
   boolean mayStoreAfterOutboxCheck(CacheConfiguration<?, ?> configuration) {
     CacheTransaction changes = CacheTransaction.current();
@@ -132,7 +130,7 @@ final class TransactionalReads {
         return holder.getConnection().getTransactionIsolation()
             == Connection.TRANSACTION_READ_COMMITTED;
       } catch (SQLException | RuntimeException e) {
-        // Report the isolation level as unknown: this load is not stored, and the next asks again.
+        // Report the level as unknown, so that the next load queries it again.
         return null;
       }
     }

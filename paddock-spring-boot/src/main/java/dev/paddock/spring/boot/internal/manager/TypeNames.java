@@ -46,11 +46,7 @@ final class TypeNames {
     return !type.equals(Object.class);
   }
 
-  /**
-   * Parses a type name.
-   *
-   * @throws IllegalArgumentException if the text is malformed or names no class
-   */
+  /** Throws {@link IllegalArgumentException} if the text is malformed or names no class. */
   static Type parse(String text, ClassLoader loader) {
     Parser parser = new Parser(text, loader);
     ResolvableType type = parser.type();

@@ -80,7 +80,7 @@ public final class ValueTypes implements Codec<Object> {
           ZonedDateTime.class,
           Duration.class);
 
-  /** Precedes a value in an Optional, which Spring does not unwrap inside a future or publisher. */
+  /** Starts the payload of an Optional, which Spring does not unwrap in a future or publisher. */
   private static final byte OPTIONAL_MARKER = '?';
 
   private static final int MAX_TYPE_NAME_BYTES = 2_000;
@@ -203,8 +203,7 @@ public final class ValueTypes implements Codec<Object> {
     // Encode a copy, because Jackson calls getters, which could change the caller's object.
     Object copy = verifiedCopy(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
-      // Use only declared and basic types, because other instances may not know any other type
-      // name.
+      // Use only declared and basic types, because other instances may not know the rest.
       if (!encoding.declaredBy.isEmpty() || BASIC_TYPES.contains(encoding.rawClass)) {
         byte[] payload =
             TreeWriter.hasReferences(tree)
@@ -263,7 +262,6 @@ public final class ValueTypes implements Codec<Object> {
     return copy;
   }
 
-  /** Returns the encodings whose type matches a value, with those of its exact class first. */
   private List<Encoding> encodingsFor(Object value) {
     return encodings.values().stream()
         .filter(encoding -> encoding.rawClass.isInstance(value))

@@ -42,7 +42,7 @@ import org.springframework.data.redis.util.ByteUtils;
  * <p>The payload of a clear that keeps some values also has their count, keys and digests. Such a
  * payload is only used in memory.
  *
- * @param keptDigests the digests of the values that are to stay
+ * @param keptDigests the SHA-256 of each value that the delivery must not delete, by key
  */
 record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigests) {
   private static final byte KEY = 'K';
@@ -52,7 +52,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   private static final int DIGEST_BYTES = 32;
   private static final int READ_BATCH = 250;
 
-  /** Records an eviction. If a value is given, the key is kept as long as it holds that value. */
+  /** Inserts a row that evicts a range. Its delivery skips a key that still holds {@code value}. */
   static void insert(
       OutboxTransaction rows, AdoptedCache cache, KeyRange range, byte @Nullable [] value)
       throws SQLException {
@@ -117,7 +117,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
     }
   }
 
-  /** Delivers this row on a spare connection. Values of custom cache writers are not covered. */
+  /** Delivers this row on a spare connection, without calling any custom cache writer. */
   void deliver(StoreWriters writers, FactoryRoute spare) {
     if (range.isPattern()) {
       clear(writers, spare, Set::of);
@@ -127,8 +127,8 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   }
 
   /**
-   * Clears the range, apart from the kept keys. It revokes the leases before it determines those
-   * keys, so that no earlier load can still overwrite them.
+   * Clears the range, apart from the keys that {@code sparing} returns. Leases are revoked before
+   * those keys are determined, so that no earlier load can still overwrite them.
    */
   private void clear(StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
     Deleter deleter = writers.deleterOn(route, cache);

@@ -28,13 +28,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records evictions and updates in the change log in Redis, and checks values against it. A value
- * is <em>late</em>, and is not stored, if its key or cache has changed since the value could have
- * been read.
- *
+ * is outdated, and is not stored, if its key or cache has changed since the value could have been
+ * read.
  * <p>The log holds the last 16,384 changes, and nothing from before a restart, failover or {@code
- * FLUSHALL}. A value that is older than the log counts as late, as does every value while Redis is
- * down. So may a put that closely follows an eviction without an outbox row, because that eviction
- * is logged in the background. Each of these costs a miss.
+ * FLUSHALL}. A value that is older than the log counts as outdated, as does every value while Redis
+ * is down. An eviction without an outbox row is logged in the background, so a put that closely
+ * follows it may count as outdated too. Each of these cases costs a miss.
  */
 final class ChangeTracker {
 
@@ -45,8 +44,8 @@ final class ChangeTracker {
   private final boolean cluster;
 
   /**
-   * The deleter of adopted caches, or null for Paddock's own. Adopted caches may share keys, so
-   * their keys are logged without a cache prefix.
+   * Deletes the keys of adopted caches, or is null for Paddock's own manager. Adopted caches may
+   * share keys, so the change log names their keys without a cache prefix.
    */
   private final @Nullable Deleter adoptedDeleter;
 
@@ -67,7 +66,7 @@ final class ChangeTracker {
     Workers.awaitQuietly(keepLogAlive(), START_WAIT);
   }
 
-  /** Keeps the change log from expiring, because a new log would reject all earlier values. */
+  /** Keeps the change log from expiring, because values older than the log count as outdated. */
   CompletableFuture<?> keepLogAlive() {
     return log.isUnchanged(List.of(cacheSubject("")), 0, ChangeLog.ANONYMOUS_WRITER, null);
   }
@@ -94,16 +93,16 @@ final class ChangeTracker {
 
   /**
    * Sends the invalidation of a row that is already in the change log. For an adopted cache, it
-   * deletes the value and revokes its leases. If that fails, the engine tries too, which queues a
-   * retry.
+   * deletes the value and revokes its leases. If that fails, it also calls {@code byEngine}, so
+   * that the engine queues a retry.
    */
   CompletionStage<?> send(Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
     if (adoptedDeleter == null) {
       return byEngine.get();
     }
     KeyRange key = KeyRange.key(invalidation.subject());
-    // Avoid evict(): it also revokes the separate lease that custom writers use, which may be on
-    // the shard that has failed.
+    // If a cluster's change log is unavailable, a shard may be down. Avoid evict() then, because it
+    // also revokes the separate lease that custom writers use, which may be on that shard.
     CompletionStage<?> evicted =
         cluster && !log.isAvailable()
             ? adoptedDeleter
@@ -122,7 +121,7 @@ final class ChangeTracker {
         key == null ? cacheSubject(name) : keySubject(invalidator.ofKey(engine, key)));
   }
 
-  /** Logs a change without waiting. If that fails, this process treats values as outdated. */
+  /** Adds to the change log without waiting. On failure, this process treats values as outdated. */
   void recordInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
@@ -133,7 +132,7 @@ final class ChangeTracker {
    * Creates a check of whether the key or its cache has changed since a value was read.
    *
    * @param sinceNanos the earliest {@link System#nanoTime} at which the value may have been read
-   * @param writer the thread whose own commits do not outdate the value
+   * @param writer the ID of the thread whose commits do not outdate the value
    */
   StalenessCheck check(
       String name,

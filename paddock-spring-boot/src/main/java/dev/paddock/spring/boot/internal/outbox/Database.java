@@ -90,7 +90,7 @@ record Database(
     }
   }
 
-  /** Returns whether the unqualified table name resolves, as through PostgreSQL's search path. */
+  /** Returns whether the database finds the table, for example on PostgreSQL's search path. */
   private static boolean resolves(Connection connection, String table) {
     try (PreparedStatement query =
         connection.prepareStatement("SELECT 1 FROM " + table + " WHERE 1 = 0")) {
@@ -110,8 +110,8 @@ record Database(
   }
 
   /**
-   * Returns whether the URLs differ at most in their parameters, which may or may not select a
-   * database.
+   * Returns whether both may be the same database, because their URLs differ at most in their query
+   * parameters.
    */
   boolean mayEqual(Database other) {
     return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);

@@ -41,7 +41,10 @@ final class EngineDelivery implements DeliveryRoute {
     return changeTracker.invalidator();
   }
 
-  /** Returns true for a clear, and for a custom writer, which may keep a key on any shard. */
+  /**
+   * Returns false only if the row is for one adopted key and no custom cache writer is in use. A
+   * custom writer may store a key on any shard.
+   */
   @Override
   public boolean spansShards(byte[] custom) {
     return adoptedStore == null

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the evictions that got an outbox row before this thread's commit, and that Spring
- * performs after it. They must not be logged again, because that would outdate the values read in
- * between.
+ * performs after it. They must not enter the change log a second time, because values that were
+ * read since the commit would then count as outdated.
  */
 final class ExpectedEvictions {
   private static final ThreadLocal<@Nullable Set<ByteBuffer>> SUBJECTS = new ThreadLocal<>();

@@ -26,10 +26,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
- * creates the checks for {@linkplain ChangeTracker late values}.
- *
- * <p>A loaded value dates from the start of its snapshot or JPA session. The value of a put dates
- * from the start of its call, transaction or session, whichever came first.
+ * creates the {@linkplain ChangeTracker checks} that keep outdated values out of the cache.
+ * <p>The checks assume that a loaded value is as old as its database snapshot or JPA session, and
+ * that the value of a put is as old as its call, transaction or session, whichever began first.
  */
 final class JdbcRecorder implements OutboxRecorder {
 
@@ -66,7 +65,7 @@ final class JdbcRecorder implements OutboxRecorder {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // The replacement of getId needs Java 19.
+  @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   public void recordEviction(
       String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
     boolean inserted = insert(row);
@@ -161,7 +160,7 @@ final class JdbcRecorder implements OutboxRecorder {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // The replacement of getId needs Java 19.
+  @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   public @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     if (!checksValues()) {
       return null;
@@ -173,9 +172,9 @@ final class JdbcRecorder implements OutboxRecorder {
     if (call != null) {
       began = TransactionStart.earlier(began, call.startNanos);
     }
-    // Ignore this thread's own commits when checking a put, because its value normally reflects
-    // them. Count them for a loaded value, and for a direct put after an inner transaction, because
-    // those values may have been read before the commit.
+    // A put's value normally reflects its own thread's commits, so the check ignores those commits.
+    // A loaded value, or a direct put after an inner transaction, may have been read before them.
+    // In those two cases, pass ANONYMOUS_WRITER, which makes the check count every commit.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER

@@ -14,7 +14,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>Searching Spring's synchronizations is slow, because Spring copies and sorts them each time,
  * and a transaction-aware cache adds one per write. Instead, this class relies on Spring keeping
- * them in a set: registering a second instance calls {@link #equals} with the first, which captures
+ * them in a set: registering a second instance passes the first to {@link #equals}, which remembers
  * it. Unlike a thread-local or a bound resource, that also works for a transaction that begins in
  * another's completion callback.
  */

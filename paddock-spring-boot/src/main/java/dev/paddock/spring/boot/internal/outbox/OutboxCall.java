@@ -164,7 +164,7 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /** Starts the postponed clears before a method's first put, so they cannot remove its value. */
+  /** Starts a {@link Refill}'s postponed clears before its first put, so that the put survives. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       Refill refill = frame.refill();
@@ -237,7 +237,7 @@ final class OutboxCall {
   /** Records the changes of all annotated methods that this thread is running. */
   static void recordAll(OutboxRows rows) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
-      // Postpone clears after the first commit, or a loop of commits would scan Redis each time.
+      // From the second commit on, postpone clears, so that not every commit has to scan Redis.
       frame.recordOperations(rows, frame.sawCommit && !frame.hasCachePut());
       frame.sawCommit = true;
     }
@@ -302,7 +302,7 @@ final class OutboxCall {
               || operation.isConditionPassing(value))
           && (!hasResult || operation.canPutToCache(value));
     } catch (RuntimeException e) {
-      // Assume that it applies. If the expression still fails after the method, Spring reports it.
+      // Assume that the operation applies. If the expression fails again later, Spring reports it.
       return true;
     }
   }
@@ -320,9 +320,7 @@ final class OutboxCall {
     return hasResult || !expression.contains("#result");
   }
 
-  /**
-   * Records a key's eviction, or a clear, through the cache's decorators, which may change keys.
-   */
+  /** Records an eviction or a clear by calling the cache, since its decorators may change keys. */
   static void record(Cache cache, @Nullable Object key) {
     if (isCoveredByOutbox(cache)) {
       try {

@@ -28,9 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The outbox rows of one transaction, which are delivered right after its commit.
- *
- * <p>A rollback evicts whatever the transaction has stored since it began to evict, clear or put.
- * So do a commit that throws and a rollback to a savepoint. Other callers can see those values
+ * <p>A rollback, a failed commit or a rollback to a savepoint evicts the values that the
+ * transaction has cached since it began to evict, clear or put. Other callers can see those values
  * until then. After a rollback to a savepoint, recorded evictions are still delivered, and a
  * transaction-aware cache still puts at the commit.
  */
@@ -41,7 +40,7 @@ final class OutboxRows extends OncePerTransaction {
   final TransactionStart start = new TransactionStart();
   final OwnPuts puts = new OwnPuts();
 
-  /** True while recording a {@code beforeInvocation} eviction, which preceded any puts. */
+  /** True while recording a {@code beforeInvocation} eviction, which ran before the method. */
   boolean recordsEarlierEviction;
 
   /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
@@ -68,7 +67,7 @@ final class OutboxRows extends OncePerTransaction {
 
   private boolean delivering;
 
-  /** Whether the transaction has begun to change cached data, which it may then read back. */
+  /** Whether the transaction has evicted or put, so later loads may read its uncommitted data. */
   private boolean hasChangedCaches;
 
   /** Whether an inner transaction has committed rows while this one was suspended. */
@@ -87,7 +86,7 @@ final class OutboxRows extends OncePerTransaction {
     return rows == null ? null : rows.ifWritable();
   }
 
-  /** As {@link #current}, but also for a transaction that is read-only or has committed. */
+  /** Like {@link #current}, but also for a transaction that is read-only or has committed. */
   static @Nullable OutboxRows active() {
     return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().register() : null;
   }
@@ -111,7 +110,7 @@ final class OutboxRows extends OncePerTransaction {
     return open;
   }
 
-  /** Returns the open transactions in which this thread can read and write now. */
+  /** Returns this thread's active transaction, and suspended ones whose connection is bound. */
   static List<OutboxRows> usableTransactions() {
     List<OutboxRows> open = activeAndSuspended();
     open.removeIf(each -> !each.isUsable());
@@ -119,8 +118,8 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Returns whether the transaction is active, or suspended with its connection still bound. Other
-   * resources are ignored, because they may stay bound across transactions.
+   * Returns whether the transaction is active, or suspended with its connection still bound. Only
+   * JDBC connections count, because other resources may stay bound across transactions.
    */
   private boolean isUsable() {
     return resourcesAtSuspension == null
@@ -130,8 +129,8 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * As {@link #current}, for the transaction that will commit a bound resource. A transaction on
-   * another database suspends the enclosing one's callbacks, but leaves its connection bound.
+   * Like {@link #current}, but for the transaction that owns a bound resource. The owner may be
+   * suspended, because an inner transaction on another database leaves the outer connection bound.
    */
   static @Nullable OutboxRows ownerOf(@Nullable Object resource) {
     OutboxRows owner = null;
@@ -143,7 +142,6 @@ final class OutboxRows extends OncePerTransaction {
     return owner == null ? current() : owner.ifWritable();
   }
 
-  /** Returns whether an inner transaction has committed rows since the current one began. */
   static boolean hasInnerCommit() {
     OutboxRows rows = active();
     return rows != null && rows.innerCommitSeen;
@@ -209,7 +207,8 @@ final class OutboxRows extends OncePerTransaction {
     if (status != STATUS_COMMITTED || !OutboxCall.isRunning()) {
       ExpectedEvictions.clear();
     }
-    // Undo on an unknown outcome too, which Spring reports for most failed commits, as in JPA.
+    // Treat STATUS_UNKNOWN as a rollback, because Spring reports it for most failed commits, for
+    // example with JPA.
     if (status != STATUS_COMMITTED) {
       rollBackTo(0);
     }
@@ -217,10 +216,10 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Buffers rows until {@link #insertDeferred}, which must be called before the commit. They are
-   * then inserted as one batch, and are too recent for a relay to take them before the transaction
-   * delivers them itself. On MySQL, an earlier insert that is rolled back to a savepoint would also
-   * block every other writer.
+   * Buffers rows until {@link #insertDeferred}, which must be called before the commit. This
+   * inserts them as one batch. It also keeps them too recent for a relay to take before the
+   * transaction delivers them itself. Finally, on MySQL, an early insert would block every other
+   * writer if it were rolled back to a savepoint.
    */
   void deferInserts() {
     defersInserts = true;
@@ -244,7 +243,10 @@ final class OutboxRows extends OncePerTransaction {
     }
   }
 
-  /** Records rows that are handed to a receiver after the commit, instead of being delivered. */
+  /**
+   * Runs {@code recording}, and holds back the rows that it adds. After the commit, those rows are
+   * passed to {@code receiver} instead of being delivered.
+   */
   void postpone(Runnable recording, Consumer<OutboxTransaction> receiver) {
     insertTargets = new LinkedHashMap<>();
     postponed.add(new Postponed(insertTargets, receiver));
@@ -315,8 +317,8 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Runs first, so that the delivery does not evict deferred puts, and other callbacks do not read
-   * old values.
+   * Makes this callback run first, so that the delivery does not evict the transaction's deferred
+   * puts, and other callbacks do not read old values.
    */
   @Override
   public int getOrder() {

@@ -214,7 +214,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
     for (AdoptedStore each : List.copyOf(replacedStores)) {
       if (FactoryStores.isStopped(each.factory())) {
-        // Detach the outbox, so that this store is closed like any other of a stopped factory.
+        // Detach the outbox, so that it does not keep the store of a stopped factory open.
         StoreWriters.of(each).decorate(WriteDecorator.NONE);
         replacedStores.remove(each);
       }
@@ -294,7 +294,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     return states;
   }
 
-  /** Makes the outboxes stop just before the final replay of failed evictions. */
+  /** Stops the outboxes just before {@code ShutdownReplay} retries unconfirmed writes. */
   @Override
   public int getPhase() {
     return 2;

@@ -18,14 +18,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that a transaction, or a method that began with a clear, has put into adopted caches
- * and has not evicted since. Its own delivery keeps them, because they are newer than its
- * evictions. A relay's delivery or a custom writer's clear removes them. Loaded values are never
- * kept, because they may be the old row.
- *
- * <p>Putting the values again after the delivery could overwrite a later write. Their digests stay
- * in memory, because older versions must be able to read every stored row. Paddock's own manager
- * cannot compare stored bytes, so it does put after the delivery.
+ * Remembers the values that a transaction or a {@link Refill} has put into adopted caches and has
+ * not evicted since. When it delivers its own evictions, it skips those values, because they are
+ * newer. A relay's delivery or a custom writer's clear still removes them. Loaded values are never
+ * skipped, because they may have been read before the database changed.
+ * <p>The values are skipped instead of being put again, because a second put could overwrite a
+ * later write. Only Paddock's own manager puts them again, because it cannot compare stored bytes.
+ * The digests stay out of the outbox table, because older versions must be able to read every row.
  */
 final class OwnPuts {
   private static final int MAX_PER_CACHE = 100_000;
@@ -51,8 +50,8 @@ final class OwnPuts {
   }
 
   /**
-   * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction that is recorded
-   * at the commit ran before those puts, so they stay.
+   * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction is recorded at
+   * the commit but ran earlier, so it does not affect the committing transaction's puts.
    */
   static void drop(AdoptedCache cache, KeyRange range) {
     OutboxRows current = OutboxRows.current();
@@ -82,7 +81,7 @@ final class OwnPuts {
         .anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
   }
 
-  /** Returns a payload that keeps the transaction's own puts, or null if the row covers none. */
+  /** Rewrites a row's payload to skip the transaction's own puts. Returns null if none match. */
   static byte @Nullable [] payloadKeepingPuts(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
     OutboxRows rows = OutboxRows.currentIfDelivering();

@@ -16,10 +16,10 @@ import java.util.Set;
 import org.apache.commons.logging.Log;
 
 /**
- * Tracks a method that clears a cache first, and then puts values in several transactions. An
- * outbox row for each commit would let a relay remove those values. Its later commits therefore get
- * no row. Instead, the clear is repeated once when the method ends, skipping the values that it has
- * put.
+ * Tracks a method that clears a cache first, and then puts values in several transactions. If every
+ * commit recorded the clear in the outbox, a relay could remove those values. Once there are values
+ * to keep, commits after the first therefore record no clear. Instead, the clear is repeated once
+ * when the method ends, and skips the values that the method has put.
  */
 final class Refill {
   private static final Log log = Logs.of(OutboxCall.class);
@@ -39,7 +39,10 @@ final class Refill {
     return !puts.digestsOf(cache).isEmpty();
   }
 
-  /** Defers a clear to the end of the method and returns true, if there are values to keep. */
+  /**
+   * Defers a clear until the method ends. Returns false instead if the method has put no values in
+   * this cache, or if the cache has a custom writer, whose clear cannot skip them.
+   */
   boolean tryDeferClear(AdoptedWrites writes, KeyRange range) {
     boolean keeps = writes.writer().isDirect() && hasPutsIn(writes.cache());
     if (keeps) {

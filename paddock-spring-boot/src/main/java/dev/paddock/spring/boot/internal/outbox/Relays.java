@@ -23,9 +23,10 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the tables of a named outbox, and runs a relay for each. There is one for each data source,
- * and for each schema that is listed or that this process writes to. Other schemas only get a
- * warning, because their rows may be those of another installation with its own Redis.
+ * Finds the tables of a named outbox, and runs a relay for each, which redelivers its rows. It
+ * covers each data source's default schema, the configured schemas, and those that this process
+ * writes to. Rows in other schemas only cause a warning, because they may belong to another
+ * installation with its own Redis.
  */
 final class Relays {
 
@@ -38,16 +39,12 @@ final class Relays {
     Outbox open(DataSource source, String table, @Nullable String label);
   }
 
-  /**
-   * The configured places to look for outbox tables.
-   *
-   * @param sources the data sources of the application, by bean name
-   */
+  /** The configured places to look for outbox tables. The data sources are keyed by bean name. */
   record Tables(Map<String, DataSource> sources, List<String> schemas, String table) {}
 
   /**
-   * Identifies a table by a connection's metadata. Equal locations may still be different
-   * databases, if their data sources have other settings.
+   * Identifies a table by a connection's metadata. Two data sources with equal locations may still
+   * connect to different databases, if their other settings differ.
    */
   private record Location(String url, String user, String schema) {
     Location(Database database, String schema) {
@@ -127,7 +124,6 @@ final class Relays {
     return unqualified != null ? unqualified : requireNonNull(firstOutbox);
   }
 
-  /** Finds a connection's outbox table by its URL and, if necessary, its user and schema. */
   private static Location locate(Connection connection, List<Database> sameUrl)
       throws SQLException {
     String user = sameUrl.size() > 1 ? Database.userOf(connection) : "";
