@@ -59,7 +59,6 @@ final class SpringMisses {
     }
   }
 
-  /** The samples of all rounds. Each round has one sample per contender. */
   private record Rounds(List<Map<Contender, Sample>> all) {
     Pairs against(Contender baseline, ToDoubleFunction<Sample> value) {
       return of(Contender.ADOPTED, baseline, value);
@@ -247,7 +246,6 @@ final class SpringMisses {
     return new Calls(keys, nanos + System.nanoTime() - returned);
   }
 
-  /** Times puts until Redis has all the values. */
   private Calls puts(Contender contender) throws InterruptedException {
     int keys = scale.coldKeys();
     Request writes = new Request.Writes(contender, true, "put-" + round++ + "-", keys, THREADS);
@@ -276,7 +274,7 @@ final class SpringMisses {
     await(expected + " keys", () -> Long.valueOf(expected).equals(redis.command("DBSIZE")));
   }
 
-  /** Waits for all values. Polls the cheap DBSIZE first, which also counts Paddock's own keys. */
+  /** Waits until Redis has all values. Polls DBSIZE first, because an exact count is slow. */
   private void awaitFills(long expected) throws InterruptedException {
     await(
         expected + " keys", () -> redis.command("DBSIZE") instanceof Long keys && keys >= expected);

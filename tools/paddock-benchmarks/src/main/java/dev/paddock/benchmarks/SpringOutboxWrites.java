@@ -29,8 +29,8 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * The mean time of a {@code @Transactional} method with {@code @CacheEvict} on an adopted cache.
- * The baseline has no Paddock, and a bare INSERT in place of the outbox row.
+ * Measures the mean time of a {@code @Transactional} method with {@code @CacheEvict} on an adopted
+ * cache. The baseline runs without Paddock, and uses a plain INSERT in place of the outbox row.
  */
 final class SpringOutboxWrites {
   private static final String NAME = "spring-bench";
@@ -71,7 +71,7 @@ final class SpringOutboxWrites {
 
   static ResultLine measure(Testbed testbed, DataSource pool) {
     Scale scale = testbed.scale();
-    // Span several relay polls, so that the time includes marking the rows as delivered.
+    // Sample for several polls of the outbox relay, to include its work of marking rows delivered.
     long millis = scale.iterationMillis() * 4;
     Pairs pairs = new Pairs();
     try (var adopted = start(testbed, pool, true);

@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Early refresh of an adopted cache under Zipf traffic, with two reading methods and unchanged
- * data. Three fleets get the very same calls at the same time, so their counts differ by the option
- * and not by chance.
+ * Measures early refresh of an adopted cache. Two methods read keys with a Zipf distribution, and
+ * the data never changes. Three fleets with different refresh options get the same calls at the
+ * same time, so the traffic cannot explain a difference in their results.
  */
 final class SpringRefresh {
   static final Map<String, String> NEAR_EXPIRY = Map.of("early-refresh", "1");

@@ -19,7 +19,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
-/** The situations in which waiting for another caller's load could hurt a Spring application. */
+/** Measures cases in which waiting for another caller's load could slow a Spring application. */
 final class SpringWaiting {
   private static final int WEB_THREADS = 40;
   private static final int QUOTE_THREADS = 20;
@@ -79,7 +79,10 @@ final class SpringWaiting {
         Rows.OPEN_IN_VIEW_ERRORS.ofCounts((double) ourErrors, (double) plainErrors));
   }
 
-  /** Measures never-cached results. Each sample has a new key, so its first callers still wait. */
+  /**
+   * Measures a method whose results are vetoed. Each sample uses a new key, so it includes the
+   * first callers, which wait because Paddock has not yet seen a veto for that key.
+   */
   private ResultLine neverCached(WebShop ours, WebShop plain) throws InterruptedException {
     Pairs rates = new Pairs();
     for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
@@ -110,7 +113,7 @@ final class SpringWaiting {
 
   private record Outage(int loads, double secondHerdMillis) {}
 
-  /** Freezes Redis and runs two herds. The first runs into the timeouts; the second is timed. */
+  /** Freezes Redis, sends one herd that runs into the timeouts, and then times a second herd. */
   private Outage outage(boolean withPaddock) throws InterruptedException {
     try (RedisServerProcess server = RedisServerProcess.start();
         WebShop shop = new WebShop(server.port(), withPaddock, SHORT_TIMEOUT)) {

@@ -101,7 +101,6 @@ final class Table {
     return value == null ? "-" : number(value) + (unit.isEmpty() ? "" : " " + unit);
   }
 
-  /** Formats an integer exactly, and other numbers with up to two decimals, fewer if large. */
   static String number(double value) {
     double size = Math.abs(value);
     if (value == Math.rint(value) && size < 1000) {

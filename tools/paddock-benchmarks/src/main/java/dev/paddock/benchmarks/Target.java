@@ -8,7 +8,6 @@ import java.math.BigDecimal;
 
 /** An inclusive limit that a result should meet. */
 record Target(Quantity of, Direction sense, double limit) {
-  /** The quantity that is compared with the limit. */
   enum Quantity {
     /** Paddock's own value. */
     VALUE,

@@ -111,7 +111,6 @@ final class Testbed implements AutoCloseable {
     return worker;
   }
 
-  /** Returns {@code size} workers of the shared fleet, starting more if necessary. */
   List<WorkerProcess> fleet(int size) throws IOException, InterruptedException {
     while (fleet.size() < size) {
       WorkerProcess worker = start(FLEET_JVM_OPTIONS, List.of());
@@ -122,7 +121,7 @@ final class Testbed implements AutoCloseable {
     return List.copyOf(fleet.subList(0, size));
   }
 
-  /** Restarts the fleet, so that earlier benchmarks have not warmed up one side only. */
+  /** Restarts the workers, because earlier benchmarks may have warmed up only one contender. */
   List<WorkerProcess> freshFleet(int size) throws IOException, InterruptedException {
     fleet.forEach(WorkerProcess::close);
     fleet.forEach(workers::remove);
@@ -130,7 +129,7 @@ final class Testbed implements AutoCloseable {
     return fleet(size);
   }
 
-  /** Returns the results that {@code herd} and {@code cpu} share, measuring them on first use. */
+  /** Returns the results of the {@code herd} and {@code cpu} benchmarks, measured only once. */
   Herds herds() throws IOException, InterruptedException {
     Herds made = herds;
     if (made == null) {

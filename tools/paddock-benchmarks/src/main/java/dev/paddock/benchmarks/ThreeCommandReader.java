@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The lower bound for a cold fill with three commands: GET, lease request and store. Requests are
- * padded to the length of Paddock's. It does not support concurrent callers of a key.
+ * A baseline that handles a miss with just three commands: GET, a lease request and a write. Its
+ * requests are padded to the length of Paddock's. It does not support concurrent callers of a key.
  */
 final class ThreeCommandReader extends ScriptsReader {
   /** Stands in for the extra arguments of Paddock's GET_OR_ACQUIRE: times, an epoch and modes. */

@@ -36,8 +36,8 @@ final class Throughput {
   }
 
   /**
-   * Measures hits through Jedis. One thread cannot amortize Paddock's overhead, so its target is
-   * lower.
+   * Measures hits through Jedis. The single-threaded result has a lower target, because one thread
+   * cannot amortize Paddock's overhead.
    */
   static List<ResultLine> jedis(Testbed testbed) throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {

@@ -439,8 +439,8 @@ final class UserServerBenchmark implements AutoCloseable {
   }
 
   /**
-   * Looks for a lock name whose fencing counter does not exist yet. All names in a bucket share one
-   * counter, so an existing counter belongs to the user's locks.
+   * Looks for a lock name whose fencing counter does not exist yet. Many lock names share each
+   * counter, so an existing counter may belong to the user's locks.
    */
   private void chooseLockName() {
     for (int i = 0; i < MAX_NAME_ATTEMPTS && !counterIsOurs; i++) {
@@ -450,7 +450,7 @@ final class UserServerBenchmark implements AutoCloseable {
     }
   }
 
-  /** Returns the key of a lock's fencing counter. There are 1,024 buckets, 16 slots apart. */
+  /** Returns the key of a lock's fencing counter. The 1,024 counters are 16 hash slots apart. */
   private static String counterOf(String name) {
     int slot = SlotHash.getSlot(name) % 1024 * 16;
     for (int i = 0; ; i++) {

@@ -17,7 +17,6 @@ final class VersionedRow {
     this.key = key;
   }
 
-  /** Updates the row, and returns its new version. */
   int change() {
     return version.incrementAndGet();
   }

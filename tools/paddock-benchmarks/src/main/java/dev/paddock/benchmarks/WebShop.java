@@ -133,7 +133,6 @@ final class WebShop implements AutoCloseable {
         });
   }
 
-  /** Calls a method whose result differs each time and is never cached. */
   void readUncachedQuote(int id, long millis) throws InterruptedException {
     service.quote(prefix + id, millis);
   }

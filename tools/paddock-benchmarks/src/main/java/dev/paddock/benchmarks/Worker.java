@@ -166,7 +166,6 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  /** Runs the tasks concurrently, and rethrows the first failure in list order. */
   private void runConcurrently(List<Callable<Void>> tasks) throws Exception {
     List<Future<Void>> ends = new ArrayList<>();
     for (Callable<Void> task : tasks) {
@@ -283,7 +282,6 @@ final class Worker implements AutoCloseable {
     return new Reply.MixResult(nanos, loads.get(), usage.total().cpuNanos() - cpuBefore);
   }
 
-  /** Runs {@code count} calls on {@code width} threads, and returns the elapsed nanoseconds. */
   private long time(int count, int width, IntConsumer call) throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Void> task =
@@ -472,7 +470,6 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  /** Returns the heap in use while the given number of loads are in flight. */
   private static long heapDuringLoads(Cache<String, byte[]> cache, int inFlightLoads)
       throws InterruptedException {
     CompletableFuture<byte[]> gate = new CompletableFuture<>();

@@ -56,7 +56,6 @@ final class WorkerProcess implements AutoCloseable {
     }
   }
 
-  /** Waits for the worker's next reply, and throws if it is late or reports a failure. */
   <T extends Reply> T await(Class<T> type, Duration limit) throws InterruptedException {
     Reply reply = replies.poll(limit.toMillis(), TimeUnit.MILLISECONDS);
     if (reply == null) {

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Instances of one adopted application on their own Redis. Keys are numbered by popularity. */
+/** Application instances that share an adopted cache on a new Redis. Key 0 is the hottest. */
 final class ZipfFleet implements AutoCloseable {
   static final int KEYS = 1000;
 
@@ -29,7 +29,7 @@ final class ZipfFleet implements AutoCloseable {
   /**
    * The totals since {@link #startCounting}.
    *
-   * @param hotWaits calls on the hot keys that waited for a load without being a refresher
+   * @param hotWaits calls on the hot keys that waited for a load other than their own early refresh
    * @param hotRefreshes calls on the hot keys that loaded while a value was cached
    * @param loads loads of all keys
    * @param commands Redis commands for all keys
@@ -75,7 +75,6 @@ final class ZipfFleet implements AutoCloseable {
     }
   }
 
-  /** Starts a call, and returns immediately. */
   void call(int instance, int key, boolean secondMethod) {
     threads.execute(
         () -> {
@@ -106,7 +105,8 @@ final class ZipfFleet implements AutoCloseable {
       return;
     }
     Load load = requireNonNull(lastLoads.get(key));
-    // If the load began before expiry, tolerate some overlap: a hit can coincide with its end.
+    // Count a call as waiting if it began before the last load ended. If the old value was still
+    // cached then, a hit could also overlap the load's end, so allow half a load time.
     long overlap = load.beforeExpiry ? MILLISECONDS.toNanos(loadMillis) / 2 : 0;
     if (refreshed.get()) {
       hotRefreshes.incrementAndGet();
@@ -129,7 +129,6 @@ final class ZipfFleet implements AutoCloseable {
     List.of(hotWaits, hotRefreshes, loads).forEach(count -> count.set(0));
   }
 
-  /** Waits for the calls in progress, and returns the totals. */
   Counts finish() throws InterruptedException {
     threads.shutdown();
     if (!threads.awaitTermination(Testbed.TIMEOUT.toMillis(), MILLISECONDS)) {

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the simulation the real relay and delivery, which are private to this package. */
+/** Lets the simulation run the real {@code OutboxRelay}, which is package-private. */
 @NullMarked
 public final class SimulatedOutbox {
   private final SimulatedOutboxTable table;
@@ -40,7 +40,7 @@ public final class SimulatedOutbox {
     return relay.state();
   }
 
-  /** Returns whether writers have stopped waiting for their deliveries. */
+  /** Returns whether writers have stopped waiting for Redis to confirm their invalidations. */
   public boolean isInOutage() {
     return relay.delivery.outage.isActive();
   }

@@ -64,8 +64,9 @@ public final class SimulatedOutboxTable implements OutboxStore {
   }
 
   /**
-   * Returns the row with the earliest due time in each state. Delivered rows are ordered by due
-   * time, because their state is a Redis generation ID, which the seed does not determine.
+   * Returns the row with the earliest due time in each state, ordered by state. To keep runs
+   * reproducible, delivered rows are ordered by due time instead: their state identifies a Redis
+   * server's run, and the seed does not determine that ID.
    */
   @Override
   public List<OutboxRow> heads() throws SQLException {

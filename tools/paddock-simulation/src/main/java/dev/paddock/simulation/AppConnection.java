@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Failures propagate to the caller.
 final class AppConnection extends RedisDeleter {
-  /** Marks a command as the caller's own. The checks read the sender from the first argument. */
+  /** The first argument of a foreground write, by which checks tell it from a background write. */
   static final String CALLER = "caller";
 
   static final String BACKGROUND = "background";
@@ -91,7 +91,7 @@ final class AppConnection extends RedisDeleter {
     return taken.thenCompose(ignored -> command.get());
   }
 
-  /** Deletes the keys. The value's key is moved to the front, where the checks look for it. */
+  /** Deletes the keys in reverse order, because the checks expect the value's key first. */
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
     byte[][] reversed = new byte[keys.length][];

@@ -19,7 +19,7 @@ final class BlockingCallers {
 
   private BlockingCallers() {}
 
-  /** Returns a proxy of the cache that marks each request to load, or for a permit, as blocking. */
+  /** Returns a proxy that passes {@code blocking = true} when it asks for a lease or a permit. */
   static Cache<?, ?> of(Cache<?, ?> cache) {
     Object coordinator =
         proxy(

@@ -39,9 +39,7 @@ final class BypassRules {
     }
   }
 
-  /**
-   * Returns whether an invalidated load may have deleted this value while undoing its own write.
-   */
+  /** Returns whether another, invalidated load may have deleted the value to undo its write. */
   private boolean mayBeDeletedByInvalidatedLoad(TrafficCall load) {
     return world.shape.hasTenants
         && key.otherLoads(
@@ -92,7 +90,7 @@ final class BypassRules {
     }
   }
 
-  /** Returns whether the call's process may have seen a cached value, so its callers wait again. */
+  /** Returns whether the call's process may have found a cached value, which ends the bypass. */
   private boolean mayHaveFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.ranLoad() && other.answer != null)
@@ -102,7 +100,7 @@ final class BypassRules {
         .anyMatch(other -> other.sharesProcess(call) || mayHaveWoken(other, call));
   }
 
-  /** Returns whether {@code finder}, on finding a value, may have woken {@code call}'s process. */
+  /** Returns whether {@code finder} found a value while {@code call}'s process had a waiter. */
   private boolean mayHaveWoken(TrafficCall finder, TrafficCall call) {
     return world.shape.hasTenants
         && finder.missedAt != TrafficCall.NEVER

@@ -11,9 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One call to a simulated cache. It must be answered once, in time, and with no invalidated value.
- */
+/** Checks that one cache call is answered once, in time, and with no invalidated value. */
 final class CacheCall {
   private final CacheWorld world;
   private final CacheProcess process;
@@ -45,7 +43,6 @@ final class CacheCall {
     return beganNanos;
   }
 
-  /** Returns whether the call is unanswered and its process is still alive. */
   boolean isPending() {
     return answerCount == 0 && !process.machine.isDead();
   }
@@ -121,7 +118,7 @@ final class CacheCall {
     }
   }
 
-  /** Checks that a lookup found nothing only if Redis had no fresh, trusted value (I14). */
+  /** Reports a lookup that missed although Redis had a fresh value that it could use (I14). */
   void checkMiss(long loadStartMillis) {
     // Skip the check if the process was frozen, because the value may have expired meanwhile.
     boolean frozen = process.machine.frozenNanos() > frozenAtStart;

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a cache simulation. Once the faults have stopped, every process must get the current
- * value, and nothing may be left behind.
+ * Runs the last checks of a cache simulation. Once the faults have stopped, every process must get
+ * the current value, and no timers, loads, subscriptions or leases may leak.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class CacheFinalChecks {
@@ -179,7 +179,6 @@ final class CacheFinalChecks {
     }
   }
 
-  /** Returns the default call options, with the tag if this run uses tags. */
   private CallOptions<String, String> callOptions() {
     CallOptions<String, String> options = processes.get(0).cache().options();
     return world.settings.tagged ? options.tags(TAG) : options;

@@ -14,10 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The loaders of one {@link CacheProcess}. They take time, and may fail or hang until the final
- * checks begin.
- */
+/** The loaders of one {@link CacheProcess}. Until the final checks, they may fail or be slow. */
 final class CacheLoaders {
   private final CacheWorld world;
   private final String name;
@@ -39,7 +36,6 @@ final class CacheLoaders {
     return machine.isDead() ? 0 : running;
   }
 
-  /** Returns whether a load is in progress, or has started since that time. */
   boolean loadedSince(long nanos) {
     return running > 0 || lastLoadNanos >= nanos;
   }

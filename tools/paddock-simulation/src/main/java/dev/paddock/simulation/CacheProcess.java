@@ -40,10 +40,10 @@ final class CacheProcess {
   private @Nullable Cache<String, String> cache;
   private int leasedLoads;
 
-  /** When a read from Redis last failed. Such a call may miss other processes' invalidations. */
+  /** When a Redis read last failed. Calls running then may miss other processes' invalidations. */
   private long storeFailedNanos = -1;
 
-  /** The oldest version that this process may read. A rollback of Redis resets it. */
+  /** The oldest version that this process may read after its own writes, until Redis rolls back. */
   private long ownMinVersion;
 
   private long rollbacksAtLastWrite;
@@ -54,13 +54,13 @@ final class CacheProcess {
   /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
   private long putFailedNanos = -1;
 
-  /** The Redis time at which the full replay queue last dropped the key's invalidation, or 0. */
+  /** The Redis time at which a full retry queue last dropped the key's invalidation, or 0. */
   private long invalidationDroppedMillis;
 
   /** Whether a read has queued the dropped invalidation again, as happens for adopted values. */
   private boolean requeued;
 
-  /** When the invalidation that overflowed the replay queue was finally replayed. */
+  /** When the dropped invalidation finally reached Redis, after a read had queued it again. */
   private long replayedNanos;
 
   CacheProcess(CacheWorld world, int slot, Environment networkEnv) {
@@ -163,7 +163,6 @@ final class CacheProcess {
     }
   }
 
-  /** Returns how many loads of the checked key this process has started under a lease. */
   int leasedLoads() {
     return leasedLoads;
   }
@@ -193,12 +192,10 @@ final class CacheProcess {
     return loadStartMillis <= invalidationDroppedMillis + driftMillis + margin.toMillis();
   }
 
-  /** Returns the oldest version that a read may return, given this process's own writes. */
   long ownMinVersion() {
     return rollbacksAtLastWrite == world.oracle.rollbacks() ? ownMinVersion : 0;
   }
 
-  /** Records that an invalidation or put by this process has succeeded. */
   void onWriteSucceeded(VersionOracle.WriteStart begun, boolean byTag) {
     long certain = world.oracle.endWriteAndGetMinVersion(begun);
     if (begun.rollbacks() == world.oracle.rollbacks()) {

@@ -48,7 +48,6 @@ final class CacheServer {
     }
   }
 
-  /** Returns false for an MGET or a request for another key, which {@link FillRules} ignores. */
   private boolean isRelevant(RedisRequest request) {
     return request.keys().isEmpty()
         || (!request.name().equals("MGET") && StoreKey.of(request.keys().get(0)).equals(valueKey));
@@ -70,7 +69,7 @@ final class CacheServer {
     }
   }
 
-  /** Evicts the tag markers, the lease or the value. A replica evicts nothing by itself. */
+  /** Simulates Redis evicting tag keys, the lease or the value. Does nothing on a replica. */
   void evict(Step step) {
     if (rules != null && !redis.isReadOnly()) {
       if (settings.tagged && step.amount() % 3 > 0) {
@@ -87,9 +86,7 @@ final class CacheServer {
     }
   }
 
-  /**
-   * Deletes an adopted value's lease record, as an application does; false if the server refuses.
-   */
+  /** Deletes the lease as an application's eviction does. Returns false if Redis refuses. */
   boolean revokeAdoptedLease() {
     if (!plainCommand("DEL", AdoptedForm.leaseKey(valueKey.bytes()))) {
       return false;
@@ -125,7 +122,7 @@ final class CacheServer {
     return rules != null && rules.freshSinceNanos() <= nanos && rules.isFreshFor(1_000);
   }
 
-  /** Checks that the server granted at least as many leases as loads ran under one (I10). */
+  /** Checks that the number of loads that ran under a lease does not exceed the grants (I10). */
   void checkGranted(int loads) {
     if (rules != null && loads > rules.grantCount()) {
       world.reportViolation(

@@ -93,7 +93,8 @@ final class CacheSettings {
     maybeSetOption("leaseFloor", lease, CacheBuilder::leaseFloor);
     maybeSetOption("leaseCap", choices.millis(800, 3_000), CacheBuilder::leaseCap);
     maybeSetOption("refreshOnCaller", true, CacheBuilder::refreshOnCaller);
-    // Both values differ from the default. Reusing a draw keeps the regression seeds unchanged.
+    // Test both true and false, since each differs from leaving the option unset. Derive the choice
+    // from the lease time, because another random number would change the regression seeds' runs.
     maybeSetOption("copyValues", lease.toMillis() % 2 == 0, CacheBuilder::copyValues);
     maybeSetOption("shareUncachedResults", false, CacheBuilder::shareUncachedResults);
     maybeSetOption(
@@ -155,7 +156,7 @@ final class CacheSettings {
   }
 
   private void chooseNearCache() {
-    // Leave room for all keys, because Caffeine's evictions do not depend on the seed.
+    // Leave room for all keys, because Caffeine's evictions would make a run irreproducible.
     if (maybeSetOption("nearMaxEntries", 10L, CacheBuilder::nearMaxEntries)
         || maybeSetOption(
             "nearMaxWeight",

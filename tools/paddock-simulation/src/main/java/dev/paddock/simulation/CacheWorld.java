@@ -34,7 +34,7 @@ final class CacheWorld extends World {
   private final Environment networkEnv = networkEnvironment();
   private final CacheOperations operations;
 
-  /** The current process of each slot. */
+  /** The current processes. A replacement takes the index (slot) of the process that stopped. */
   private final List<CacheProcess> processes = new ArrayList<>();
 
   /** The loaders of all processes, including closed ones, whose loads may still be running. */
@@ -77,7 +77,7 @@ final class CacheWorld extends World {
     config = built;
   }
 
-  /** Returns whether the final checks have begun, during which no load fails or hangs. */
+  /** Returns whether the final checks have begun, during which no load fails or is slow. */
   boolean isFaultFree() {
     return faultFree;
   }
@@ -134,7 +134,7 @@ final class CacheWorld extends World {
     return process;
   }
 
-  /** Puts a new process into a slot. The caller opens it. */
+  /** Replaces the process at this index with a new one, which the caller must open. */
   CacheProcess replace(int slot) {
     processes.set(slot, newProcess(slot));
     return processes.get(slot);

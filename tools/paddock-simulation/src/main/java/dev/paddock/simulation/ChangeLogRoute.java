@@ -16,15 +16,15 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects one process's deliveries and loads to the product's change log, as the Spring module
- * does, and checks when that log is bypassed (I31).
+ * Records one process's invalidations in the {@link ChangeLog} and checks its loads against that
+ * log, as the Spring module does. Reports a load that skips the log prematurely (I31).
  */
 final class ChangeLogRoute implements DeliveryRoute {
   private static final byte[] CACHE = "the cache".getBytes(UTF_8);
 
   final ChangeLog log;
 
-  /** Whether this process has delivered a change that the change log has not yet learned of. */
+  /** Whether this process has invalidated a key without the change log knowing of it yet. */
   boolean hasUnloggedChange;
 
   private final World world;
@@ -38,7 +38,6 @@ final class ChangeLogRoute implements DeliveryRoute {
     this.log = ChangeLog.open(pod.paddock(), sharded, failure -> false);
   }
 
-  /** Counts the GETs and change log commands that Redis has executed for this process. */
   void onExecuted(String command) {
     if (command.equals("GET")) {
       reads++;

@@ -31,7 +31,7 @@ final class ChangeLogWorld extends OutboxWorld {
   private static final Duration SHORT_PAUSE = Duration.ofMillis(20);
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** The route of each process. Dead processes are kept, since their changes may be unlogged. */
+  /** Each process's link to the change log. Dead ones stay, as they may have unlogged changes. */
   private final Map<Pod, ChangeLogRoute> routes = new LinkedHashMap<>();
 
   /** Values that were cached while the change log was bypassed, and so may be stale. */
@@ -179,7 +179,7 @@ final class ChangeLogWorld extends OutboxWorld {
     }
   }
 
-  /** Checks that a write is delivered within a second, and a later transaction can fill the key. */
+  /** Checks that an invalidation arrives within a second, and a later load is then cached. */
   private void checkWrite(SourceRow row) {
     write(row);
     Snapshot current = snapshot(pods.get(1), row);
@@ -210,7 +210,7 @@ final class ChangeLogWorld extends OutboxWorld {
     slowForWriter = false;
   }
 
-  /** Checks that writers stop waiting after one failure, and that recovery needs no new write. */
+  /** Checks that writers stop waiting for Redis after a failure, and resume once it is back. */
   private void checkOutage(SourceRow row) {
     Pod pod = pods.get(0);
     writerCutOff = true;

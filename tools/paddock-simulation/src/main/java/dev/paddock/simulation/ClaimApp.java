@@ -38,7 +38,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One application with an adopted cache. It uses the engine as the Spring module does. */
-@SuppressWarnings("FutureReturnValueIgnored") // The process counts its unanswered calls.
+@SuppressWarnings("FutureReturnValueIgnored") // Pod.call tracks whether each call is answered.
 final class ClaimApp {
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
 
@@ -370,7 +370,6 @@ final class ClaimApp {
     return step.thenApply(ended -> true);
   }
 
-  /** Returns a future that completes after a random delay of up to {@code millis}. */
   private CompletableFuture<Boolean> pause(int millis) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     pod.machine.schedule(() -> over.complete(true), random.nextLong(millis * 1_000_000L + 1));

@@ -51,7 +51,7 @@ final class ClaimHistory {
     long failedAt = NEVER;
     boolean sent;
 
-    /** Whether Redis may have lost the write, or may have rejected its lease revocation. */
+    /** Whether Redis may have lost the write, or refused to delete the key's lease for it. */
     boolean lost;
 
     private Write(Pod pod, Effect effect, String key, @Nullable Value madeByLoad) {
@@ -78,21 +78,17 @@ final class ClaimHistory {
     final long begunMillis = world.server().clockMillis();
     final String text;
 
-    /** When a fill first stored this value. */
     long filledAt = NEVER;
 
     /** Whether no lease protects this value, so only its own process's writes can invalidate it. */
     boolean unprotected;
 
-    /** Whether an early refresh loaded this value. */
     boolean refresh;
 
     /** Whether a put was stored while this value was loading. */
     boolean overlappedPut;
 
-    /**
-     * Whether this load may be stored despite a later put, as when that put's value was deleted.
-     */
+    /** Whether this load may be stored after a later put, for example if the key was deleted. */
     boolean mayIgnorePuts;
 
     private Value(Pod pod, String key, @Nullable Write put) {
@@ -124,7 +120,6 @@ final class ClaimHistory {
     return versions.getOrDefault(key, 0);
   }
 
-  /** Changes the rows of a range in the source. */
   void change(KeyRange range) {
     keysOf(range).forEach(key -> versions.merge(key, 1, Integer::sum));
   }
@@ -142,7 +137,6 @@ final class ClaimHistory {
     return begun;
   }
 
-  /** Creates and records a unique value for a load or put, at the row's current version. */
   Value value(Pod pod, String key, @Nullable Write put) {
     Value value = new Value(pod, key, put);
     values.put(value.text, value);
@@ -161,7 +155,7 @@ final class ClaimHistory {
     writes.forEach(write -> write.lost = true);
   }
 
-  /** Marks a key's pending writes as lost, because Redis may have rejected their revocation. */
+  /** Marks a key's pending writes as lost, because Redis may have refused to delete its lease. */
   void recordRejection(Pod pod, String key) {
     for (Write write : writes) {
       write.lost |=
@@ -172,7 +166,6 @@ final class ClaimHistory {
     }
   }
 
-  /** Checks what a read that began at {@code start} got from the cache. */
   void checkRead(Pod reader, String key, long start, String text) {
     Value value = values.get(text);
     if (value == null || !value.key.equals(key)) {
@@ -187,7 +180,7 @@ final class ClaimHistory {
       boolean here =
           write.pod.equals(reader)
               && write.returnedAt < start
-              // Under faults, exempt a pending put, because the reader may stop waiting for it.
+              // With faults, a reader may give up waiting for a pending put, so exempt that put.
               && (write.effect != Effect.PUT || write.failedAt < start || world.healthy);
       if ((everywhere || here) && outdates(write, value, here || write.processIdleAt < start)) {
         world.reportViolation(
@@ -249,13 +242,13 @@ final class ClaimHistory {
     }
   }
 
-  /** Records a plain SET, and checks that it did not overwrite its process's later put (I22). */
+  /** Records a SET. A background SET must not overwrite a later put of the same process (I22). */
   void checkSet(String before, String after, boolean background) {
     Value value = requireNonNull(values.get(after));
     lastPutStored.put(value.key, tick());
     if (value.put != null && value.put.madeByLoad != null && !before.isEmpty()) {
-      // Let this load store its result despite other puts. Its own put may have overwritten a newer
-      // one, so Redis can no longer detect the conflict.
+      // Allow the load that made this put to store its result despite other puts. This put may have
+      // overwritten a newer one, in which case Redis can no longer detect the conflict.
       value.put.madeByLoad.mayIgnorePuts = true;
     }
     Write replaced = putBy(value.pod, before);

@@ -45,7 +45,7 @@ final class ClaimWorld extends FleetWorld {
   final int loadMillis;
   final long maxBackgroundDelayNanos;
 
-  /** The cache's key prefix, or empty if unknown. It determines how a queue overflow is handled. */
+  /** The cache's key prefix, or empty if unknown. Paddock uses it if its retry queue overflows. */
   final String knownPrefix;
 
   final boolean exclusivePrefix;

@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 final class DoubtChecks {
   private static final String KEY = "c::doubt";
 
-  /** Allows for bad luck, because a round's last transaction may roll back and evict the key. */
+  /** Allows many attempts, because a round's last transaction may roll back and evict the key. */
   private static final int MAX_ROUNDS = 12;
 
   private final TrafficWorld world;

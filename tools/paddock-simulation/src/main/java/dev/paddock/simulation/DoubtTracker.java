@@ -36,7 +36,7 @@ final class DoubtTracker {
     }
   }
 
-  /** Returns whether the key is certainly in doubt, allowing for a delayed or lost reply. */
+  /** Returns whether the key is certainly in doubt, even if replies were delayed or lost. */
   boolean isInDoubt(int process, long time) {
     return setting == ConfirmLoads.ALWAYS
         || reports.stream()
@@ -45,7 +45,6 @@ final class DoubtTracker {
                 report -> report.at + TOLERANCE_NANOS <= time && time < report.at + DOUBT_NANOS);
   }
 
-  /** Returns whether the key can be in doubt at some time in the interval. */
   boolean mayBeInDoubt(int process, long from, long to) {
     return setting == ConfirmLoads.ALWAYS
         || reports.stream()

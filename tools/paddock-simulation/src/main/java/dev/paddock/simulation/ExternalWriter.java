@@ -20,16 +20,15 @@ import java.util.SplittableRandom;
 final class ExternalWriter {
   private static final long MILLI = 1_000_000L;
 
-  /** How long after a save its key is inspected. All nearby calls have been answered by then. */
+  /** The delay between a save and its staleness check, which lets concurrent calls finish. */
   static final long CHECK_DELAY_NANOS = 30 * TrafficHistory.SECOND;
 
-  /** The possible sequences of row changes and deletes. */
   enum Pattern {
     SINGLE("one save"),
     TWICE("two saves in a row"),
     BURST("three to eight saves in a row"),
     BEFORE_COMMIT("a delete before the commit"),
-    /** The eviction removes Paddock's record of the last load too, so the save goes undetected. */
+    /** The eviction also deletes the key's receipt, so Paddock cannot detect the save. */
     AFTER_EVICTION("a save just after an eviction");
 
     final String text;
@@ -100,7 +99,7 @@ final class ExternalWriter {
     world.command("DEL", key);
   }
 
-  /** Records a DEL of the value alone. Call it just before the command runs. */
+  /** Records a DEL that removes the value but not its receipt. Call it just before the DEL. */
   void beforeDelete(String key) {
     Removed removed =
         world.valueAt(key) == null ? Removed.NOTHING : world.receipts(key).recordPlainDelete();
@@ -119,7 +118,6 @@ final class ExternalWriter {
     return random.nextLong(5 * MILLI, 200 * MILLI);
   }
 
-  /** Returns a new version number, which is unique across all rows. */
   int nextVersion() {
     return ++lastVersion;
   }
@@ -140,7 +138,6 @@ final class ExternalWriter {
         .anyMatch(call -> call.start > commit && call.missedAt != TrafficCall.NEVER);
   }
 
-  /** Returns whether Redis holds any version of the row but the committed one. */
   boolean isCachedValueStale(String key) {
     TrafficCall load = world.history.loadOf(world.valueAt(key));
     return load != null && load.version != version(key);

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that a stale value that was not invalidated is served however late a load fails (I33). */
+/** Checks that {@code failSafeFor} serves the stale value even if the load fails late (I33). */
 final class FailSafeRule {
   private static final Duration TIME_TO_LIVE = Duration.ofMillis(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -40,8 +40,8 @@ final class FailSafeRule {
     String stale = values.newPutValue(version, cache.configuration(), brief);
     world.runUntil(TIMEOUT, cache.putAsync(key, stale, brief)::isDone);
     world.runUntil(TIME_TO_LIVE.multipliedBy(2), () -> false);
-    // Read once, so that the process caches the tags' invalidation times, as a busy one would. That
-    // cached copy then ages during the load.
+    // Read once, so that the process caches the tags' invalidation times, as a busy process would.
+    // The stale value must still be served if those cached times grow old during the load.
     world.runUntil(TIMEOUT, cache.lookupAsync(key)::isDone);
 
     CompletableFuture<@Nullable String> load = new CompletableFuture<>();

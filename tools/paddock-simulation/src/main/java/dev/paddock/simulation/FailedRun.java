@@ -8,16 +8,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A run that violated an invariant. {@code keep} lists the plan's steps to replay; null means all.
- */
+/** A run that violated an invariant. {@code keep} has the steps to replay, or is null for all. */
 record FailedRun(WorldType world, long seed, @Nullable Set<Integer> keep, Violation violation) {
   /** Returns the table row that adds this run to {@code SimulationTest} as a regression case. */
   String testRow() {
     return "\"%s, %s, %s, WHAT HAPPENS\",".formatted(world, seed, world.fingerprint(seed));
   }
 
-  /** Returns the command that replays this run. */
   String command() {
     StringBuilder command =
         new StringBuilder("./paddock simulate --world " + world.label() + " --seed " + seed);

@@ -135,7 +135,7 @@ final class FencedRegister {
             });
   }
 
-  /** Checks after each request that the highest accepted token has not decreased. */
+  /** Checks after each fenced write that the highest accepted token has not decreased. */
   void checkFence(RedisRequest request) {
     if (!RedisText.name(request).equals("FENCED_WRITE")) {
       return;

@@ -36,7 +36,7 @@ final class FillRules {
   private final boolean adopted;
   private final HedgeRules hedges;
 
-  /** The epoch and sequence number of the fill of each adopted value, which has no real header. */
+  /** A substitute header for each adopted value, because Redis stores these values without one. */
   private final Map<String, Header> adoptedHeaders = new HashMap<>();
 
   private final Map<String, String> valueAtGrant = new HashMap<>();
@@ -55,7 +55,8 @@ final class FillRules {
   private long holdOffUntil;
   private long generation;
   private long recordEndsMillis = Long.MAX_VALUE;
-  // The generation of each grant, by owner and epoch. A duplicate request may get a second grant.
+  // The number of revocations before each grant, or -1 after a rollback. The key is the owner and
+  // the epoch (the lease record's ID), because a duplicated request can get a second grant.
   private final Map<String, Long> grants = new HashMap<>();
   private long freshSinceNanos = Long.MAX_VALUE;
   private @Nullable KeyState valueBefore;
@@ -84,20 +85,18 @@ final class FillRules {
     return freshSinceNanos;
   }
 
-  /** Returns whether the stored value will stay fresh for the given time. */
   boolean isFreshFor(long millis) {
     Header header = header(server.state(value));
     return header != null && server.clockMillis() + millis < header.freshUntil;
   }
 
-  /** Clears an expired hold-off before a clock jump, because Redis has already dropped it. */
+  /** Forgets an expired {@code holdOff} period, so that setting the clock back cannot revive it. */
   void beforeClockJump() {
     if (server.clockMillis() >= holdOffUntil) {
       holdOffUntil = 0;
     }
   }
 
-  /** Resets the expected state after the server has lost data. */
   void onDataLost() {
     holder = null;
     restoredHolder = null;
@@ -109,9 +108,7 @@ final class FillRules {
     freshSinceNanos = Long.MAX_VALUE;
   }
 
-  /**
-   * Like {@link #onDataLost}, but earlier grants may be valid again, since their records are back.
-   */
+  /** Like {@link #onDataLost}, but accepts earlier grants, which the rollback may have restored. */
   void onRollback() {
     onDataLost();
     Map<String, Long> again = new HashMap<>();
@@ -252,8 +249,8 @@ final class FillRules {
     }
     if (!granting) {
       if (status.equals("HIT") && owner.equals(holder)) {
-        // Clear the holder, because a hit releases its lease. The holder's duplicated request can
-        // get a hit if the clock was set back.
+        // Clear the holder, because Redis releases the lease if its holder gets a hit. That can
+        // happen to a duplicated request after the clock was set back.
         holder = null;
         if (recordAfter == null) {
           generation++;

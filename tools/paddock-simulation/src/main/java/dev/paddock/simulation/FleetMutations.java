@@ -9,7 +9,7 @@ import static dev.paddock.simulation.Mutation.REDIS;
 
 import java.util.List;
 
-/** Deliberate bugs in tag markers, the replay queue, the outbox, the change log and load limits. */
+/** Deliberate bugs in tags, invalidation retries, the outbox, the change log and load limits. */
 final class FleetMutations {
   private static final String JDBC = "paddock-jdbc/src/main/java/dev/paddock/jdbc/";
   private static final String QUEUE = "paddock-core/src/main/java/dev/paddock/spi/ReplayQueue.java";

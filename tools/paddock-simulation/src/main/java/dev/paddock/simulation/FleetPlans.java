@@ -50,7 +50,7 @@ final class FleetPlans {
 
   private FleetPlans() {}
 
-  /** Generates a plan with the world's typical faults. Some plans also get the general faults. */
+  /** Generates a plan with faults specific to the world type, and sometimes with general ones. */
   static Plan generate(WorldType kind, SplittableRandom random) {
     if (kind == WorldType.CLAIMS) {
       return generateClaims(random);
@@ -84,7 +84,10 @@ final class FleetPlans {
     return random.nextBoolean() ? inBursts(plan, random.nextInt(5, 200)) : plan;
   }
 
-  /** Generates a {@code claims} plan without reordering. In a third of them, Redis is healthy. */
+  /**
+   * Generates a {@link ClaimWorld} plan. It never reorders messages, and in a third of the plans
+   * Redis stays healthy.
+   */
   private static Plan generateClaims(SplittableRandom random) {
     int severity = random.nextInt(3);
     Kind[] faults =

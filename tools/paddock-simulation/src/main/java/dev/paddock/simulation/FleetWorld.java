@@ -27,7 +27,7 @@ abstract class FleetWorld extends World {
   final CacheSettings settings;
   final Codec<String> codec;
 
-  /** The running process of each slot. */
+  /** The current processes. A replacement takes the index (slot) of the process that stopped. */
   final List<Pod> pods = new ArrayList<>();
 
   private final List<Pod> closed = new ArrayList<>();
@@ -105,7 +105,6 @@ abstract class FleetWorld extends World {
     return servers.get(0);
   }
 
-  /** Decides at random whether to inject a fault now, at the plan's rate for it. */
   boolean shouldInject(Kind fault) {
     boolean inject = !faultFree && random.nextDouble() < plan.rate(fault);
     if (inject) {
@@ -173,7 +172,7 @@ abstract class FleetWorld extends World {
     scheduler.after(Duration.ofMillis(50).toNanos(), pods.get(slot)::open);
   }
 
-  /** Evicts every tag marker, some of Paddock's own keys, or some of all keys. */
+  /** Evicts all tag keys, a random half of Paddock's own keys, or a random half of all keys. */
   @Override
   void injectFault(Step step) {
     if (step.kind() != Kind.EVICTION || server().isReadOnly()) {

@@ -10,9 +10,10 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks takeovers of one key's lease (I23). The request must name the current lease, and its load
- * must be overdue. The deadline doubles with each earlier takeover. Only a read-write transaction
- * may take over sooner, and only if the key is {@linkplain DoubtTracker in doubt}.
+ * Checks hedges, in which a waiter takes over a key's lease (I23). The waiter must name the current
+ * lease, whose load must be overdue. The required delay doubles with each takeover. Only a
+ * read-write transaction may take over sooner, and only if the key is {@linkplain DoubtTracker in
+ * doubt}.
  */
 final class HedgeRules {
   private final World world;
@@ -53,7 +54,7 @@ final class HedgeRules {
     } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
       endsNanos = 0;
     } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
-      // Mark the lease as ended. A fill releases it even if it only wakes the waiters.
+      // End the lease, because the holder's fill releases it even if it stores no value.
       endsNanos = 0;
     } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
       // Allow a second load at any time from now on. This renewal changed the metadata that

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the cost of {@linkplain ReceiptRules receipts} on a healthy Redis, by sending herds of
- * callers to a key that has lost its value in various ways. In {@code updates}, the callers of a
- * key that is not in doubt run in read-write transactions.
+ * callers to a key that has lost its value in various ways. In the {@code updates} world, the
+ * callers of a key that is not in doubt run in read-write transactions.
  *
  * <p>I35: A herd loads once, or at most twice if its key is in doubt. A method that deletes its own
  * key stops loading although callers keep coming.
@@ -36,7 +36,8 @@ final class HerdChecks {
   private static final long SHORT_RECEIPT_MILLIS = 5_000;
 
   /**
-   * The most loads of a method that deletes its own key: three, a reload after each, and one more.
+   * The most loads of a method that deletes its own key: three pairs of a load and its confirming
+   * load, and a final load that is not confirmed.
    */
   private static final int LOADS_UNTIL_CAP = 7;
 
@@ -79,7 +80,7 @@ final class HerdChecks {
       case EVICTION -> world.write(KEY, null);
       case PLAIN_DELETE -> world.writer.delete(KEY);
     }
-    // Sometimes use one caller. No second load then confirms the value before the next herd.
+    // Sometimes use one caller, so that no confirming load runs before the next herd.
     int callers = random.nextInt(3) == 0 ? 1 : random.nextInt(2, 12);
     long start = world.scheduler.now();
     boolean confirms =
@@ -127,7 +128,6 @@ final class HerdChecks {
     }
   }
 
-  /** Checks that a method that deletes its own key stops loading although callers keep coming. */
   private void checkConfirmationLimit() {
     world.writer.letMethodDelete(KEY);
     world.writer.delete(KEY);

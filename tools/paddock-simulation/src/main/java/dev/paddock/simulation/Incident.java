@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A workload that saturates a load limit for many query timeouts, on 1 to 10 processes. Redis is
- * healthy, nothing is evicted, and every query that ends in time returns a value. There are three
- * kinds:
+ * A workload that keeps a load limit saturated while queries time out, on 1 to 10 processes. Redis
+ * is healthy, nothing is evicted, and every query that ends in time returns a value. There are
+ * three kinds:
  *
  * <ul>
  *   <li>In an outage of 16 or 32 s, every query of hot or cold keys times out. A warm-up follows,
@@ -41,7 +41,7 @@ record Incident(
 
   private static final long HANGS_NANOS = 3_600 * TrafficHistory.SECOND;
 
-  /** Which queries of a stream time out, however idle the source is. */
+  /** Which queries of a stream time out even if the source is idle. */
   enum Timeouts {
     NONE,
     /** Only the query in the middle of the stream times out. */
@@ -93,9 +93,7 @@ record Incident(
     return arrival.workNanos() == HANGS_NANOS;
   }
 
-  /**
-   * Returns a plan with one {@code GET} step per stream. The step's amount is the stream's index.
-   */
+  /** Returns a plan with a {@code GET} step for each stream, whose index is the step's amount. */
   Plan plan() {
     Plan plan = new Plan(List.of());
     if (stallMillis > 0) {

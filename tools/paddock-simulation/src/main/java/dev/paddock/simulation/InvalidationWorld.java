@@ -27,7 +27,7 @@ final class InvalidationWorld extends FleetWorld {
   private final Source source;
   private final List<Queued> queued = new ArrayList<>();
 
-  /** A write that its process still has to replay. */
+  /** A failed write whose invalidation its process still has to retry. */
   private record Queued(Pod pod, SourceRow row, VersionOracle.WriteStart begun, long version) {}
 
   InvalidationWorld(Setup setup, boolean traced, Invariant invariant) {
@@ -56,7 +56,7 @@ final class InvalidationWorld extends FleetWorld {
       case INVALIDATE_TAG -> write(pod, change, () -> cache.invalidateTagAsync(change.tag()));
       case CLEAR -> write(pod, change, cache::clearAsync);
       case PUT -> write(pod, change, () -> put(pod, row));
-      // Call expire only to check that it does not weaken a queued invalidation of the key.
+      // Call expire only to check that it does not replace a queued invalidation of the key.
       case EXPIRE -> pod.call("expire " + row.key, cache.expireAsync(row.key));
       default -> source.read(pod, step);
     }

@@ -47,9 +47,7 @@ enum Kind {
   /** A connection breaks, and the sender gets an error immediately. */
   BROKEN(true),
   DUPLICATE(true),
-  /** Messages overtake each other. */
   REORDER(true),
-  /** A process and a server cannot reach each other. */
   PARTITION(true),
   /** A partition that drops messages in only one direction. */
   ONE_WAY(true),
@@ -74,11 +72,10 @@ enum Kind {
   OOM(true),
   EVICTION(true),
   FLUSHALL(true),
-  /** The source of truth fails. */
   FAILING_LOAD(true),
-  /** A load takes several seconds, and may outlast its lease. */
+  /** A load takes up to several seconds, and may outlast its lease. */
   LONG_LOAD(true),
-  /** For a second, the requests of one process to one server are delayed by the step's span. */
+  /** For one second, a process's requests to one server are delayed by the step's duration. */
   SLOW_LINK(true),
   /** A writer dies between its commit and the invalidation. */
   CRASH_AFTER_COMMIT(true),

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 /**
- * The end of a lock simulation. Once the faults have stopped, every process must get the lock, and
- * nothing may be left behind.
+ * Runs the last checks of a lock simulation. Once the faults have stopped, every process must get
+ * the lock, and no timers or other resources may leak.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class LeaseFinalChecks {

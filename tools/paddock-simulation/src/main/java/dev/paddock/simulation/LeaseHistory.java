@@ -106,7 +106,6 @@ final class LeaseHistory {
     return true;
   }
 
-  /** Returns whether a live process has a valid lease. */
   boolean isHeld() {
     return grantedLeases.stream()
         .anyMatch(mine -> !mine.process.machine.isDead() && mine.isAlive());
@@ -144,7 +143,6 @@ final class LeaseHistory {
     }
   }
 
-  /** Checks that each lease was either released or reported as lost. */
   void checkLossesReported() {
     for (GrantedLease mine : grantedLeases) {
       if (!mine.released && !mine.lossReported && !mine.process.machine.isDead()) {
@@ -182,8 +180,8 @@ final class LeaseHistory {
 
   private void checkHoldIsOver(GrantedLease earlier, GrantedLease next) {
     long earlyNanos = earlier.holdEndNanos - world.scheduler.now();
-    // After data loss, let a Redlock's minimum hold end at the maximum lease time, because a server
-    // that lost its data resumes granting the lock then.
+    // After data loss, accept that a Redlock's minimum hold lasts only for the maximum lease time.
+    // A server that has lost its data waits just that long before it grants the lock again.
     boolean forgotten =
         lastDataLossNanos >= 0
             && world.scheduler.now() - earlier.releasedNanos > minusDriftMargin(MAX_LEASE_TIME);
@@ -208,7 +206,7 @@ final class LeaseHistory {
     final Lease lease;
     final long frozenAtAcquire;
 
-    /** Whether the guarantees apply to this lease; see {@link LeaseHistory#exemptCurrentLeases}. */
+    /** Whether the checks apply. {@link LeaseHistory#exemptCurrentLeases} clears this flag. */
     boolean guaranteed = true;
 
     boolean lossReported;
@@ -216,7 +214,7 @@ final class LeaseHistory {
     long lastValidNanos;
     long releasedNanos;
 
-    /** The earliest time at which the minimum hold may end. */
+    /** When the minimum hold, set by {@code holdAtLeast} or a delayed release, may end. */
     long holdEndNanos;
 
     boolean holdConfirmed;
@@ -282,7 +280,7 @@ final class LeaseHistory {
       this.frozenAtStart = process.machine.frozenNanos();
     }
 
-    @SuppressWarnings("NullableOptional") // A failed stage has a null result.
+    @SuppressWarnings("NullableOptional") // The Optional is null if the acquire failed.
     void onAnswer(@Nullable Optional<Lease> lease, @Nullable Throwable error) {
       world.trace.add(
           process.name,
