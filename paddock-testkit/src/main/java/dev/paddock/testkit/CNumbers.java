@@ -71,7 +71,6 @@ final class CNumbers {
     return LuaValue.NIL;
   }
 
-  /** Implements Lua 5.1's {@code tonumber} with a base. */
   static LuaValue tonumber(LuaString string, int base) {
     if (base == 10) {
       return tonumber(string);
@@ -90,7 +89,6 @@ final class CNumbers {
     }
   }
 
-  /** Cuts the text at its first NUL, as C does, and trims whitespace. */
   private static String strip(String text) {
     int from = 0;
     int to = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);

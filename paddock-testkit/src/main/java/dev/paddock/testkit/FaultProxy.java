@@ -154,7 +154,7 @@ public final class FaultProxy implements AutoCloseable {
     openLinks().forEach(link -> link.closeSockets(false));
   }
 
-  /** Copies the open connections, so that closing them all spares a client that reconnects. */
+  /** Returns a snapshot, so that a client that reconnects meanwhile is not disconnected again. */
   private List<Link> openLinks() {
     return List.copyOf(links);
   }
@@ -293,7 +293,6 @@ public final class FaultProxy implements AutoCloseable {
           to.getOutputStream().write(chunk.bytes);
         }
       } catch (IOException e) {
-        // Close both sockets, because the peer or this proxy has closed one of them.
         closeSockets(false);
         return;
       } catch (InterruptedException e) {

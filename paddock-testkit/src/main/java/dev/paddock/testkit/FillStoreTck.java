@@ -76,7 +76,6 @@ public abstract class FillStoreTck {
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final int RANDOM_HEADER_COUNT = 250;
 
-  /** The byte offset of the deadline in a lease record. */
   private static final int DEADLINE_OFFSET = 61;
 
   private static final long SEED = Long.getLong("paddock.tck.seed", 1);
@@ -105,7 +104,6 @@ public abstract class FillStoreTck {
     return another;
   }
 
-  /** Checks that Paddock's keys all have a TTL, and closes the stores and the harness. */
   @AfterEach
   final void tearDown() {
     if (harness == null) {
@@ -1322,8 +1320,7 @@ public abstract class FillStoreTck {
       return Arrays.copyOf(valid, random.nextInt(valid.length));
     }
     if (kind == 1) {
-      // Change the header's length field, to values that are too short, valid, or beyond the end of
-      // the value.
+      // Set the header's length field to a value that is too small, valid or too large.
       byte[] length = zeroPadded(95 + random.nextInt(20), 4);
       System.arraycopy(length, 0, mutated, 5, length.length);
       return mutated;
@@ -1590,7 +1587,7 @@ public abstract class FillStoreTck {
     return requireNonNull(store.markers());
   }
 
-  /** Tests that a tag's marker key changes its version only when recreated or invalidated. */
+  /** Tests that a tag's Redis key changes its version only when recreated or invalidated. */
   @Test
   public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
     MarkerStore markers = markers();
@@ -1690,7 +1687,6 @@ public abstract class FillStoreTck {
     watch.close();
   }
 
-  /** Triggers a notification for a key, by adding a waiter and then invalidating the key. */
   private void triggerNotification(StoreKey of) {
     await(store.acquire(requestBy("hint-holder").forKey(of).build()));
     await(store.acquire(requestBy("hint-waiter").forKey(of).build()));
@@ -1877,7 +1873,6 @@ public abstract class FillStoreTck {
     return harness.await(stage);
   }
 
-  /** Derives an owner ID of 32 hexadecimal digits from a name. */
   private static String owner(String ownerName) {
     return Sha1.hex(ownerName.getBytes(UTF_8)).substring(0, 32);
   }

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Delivers the rows of adopted caches with plain commands, where Redis runs no scripts. */
+/** Delivers the outbox rows of adopted caches with plain commands if Redis refuses scripts. */
 final class ScriptlessDelivery {
   private final AdoptedStore store;
   private volatile boolean scriptsRefused;
@@ -33,7 +33,7 @@ final class ScriptlessDelivery {
     this.store = store;
   }
 
-  /** Returns whether Redis refused the script that identifies the server before each delivery. */
+  /** Returns whether Redis refused the script that reads the server's {@link Generation}. */
   boolean isNeeded() {
     return scriptsRefused;
   }

@@ -26,14 +26,13 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the relay use a new connection while the application's does not answer. Other instances may
- * be reading from Redis by then. Otherwise the relay stays on the application's connection, which
- * is sure to reach the server that the application reads.
- *
+ * Gives the outbox relay a spare connection while the application's connection does not answer,
+ * because other instances may still be reading from Redis. At all other times the relay uses the
+ * application's connection, which is sure to reach the server that the application reads.
  * <p>Lettuce stays connected to a frozen primary, and waits up to 30 seconds between reconnects, so
- * the relay switches after one to two seconds. A row's generation is read on the connection that
- * delivers it, so a delivery to an old primary is repeated. Cluster clients and custom cache
- * writers have no spare connection.
+ * the relay switches after one to two seconds. The server's identity is read on the connection that
+ * delivers a row, so a delivery to an old primary is noticed and repeated. Cluster clients and
+ * custom cache writers have no spare connection.
  */
 final class SpareDelivery implements DeliveryRoute {
 
@@ -44,7 +43,7 @@ final class SpareDelivery implements DeliveryRoute {
   private record Spare(
       SpareRoute connection, Paddock engine, ChangeTracker changeTracker, Probe probe) {}
 
-  /** Checks whether a route responds, with at most one command in flight. */
+  /** Checks whether a connection responds, with at most one command in flight. */
   private static final class Probe {
     private final FactoryTransport transport;
     private CompletableFuture<?> reply = CompletableFuture.completedFuture(true);

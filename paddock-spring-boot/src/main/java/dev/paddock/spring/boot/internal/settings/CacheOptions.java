@@ -232,7 +232,6 @@ public final class CacheOptions {
     }
   }
 
-  /** Sets only the options with the given property names. */
   public static void apply(
       String cache,
       PaddockProperties properties,
@@ -349,7 +348,7 @@ public final class CacheOptions {
     return names;
   }
 
-  /** Returns the property or environment variable that {@link #get} takes its value from. */
+  /** Returns the name of the property or environment variable whose value {@link #get} returns. */
   public static <T> String source(
       String cache,
       PaddockProperties properties,
@@ -404,7 +403,7 @@ public final class CacheOptions {
     return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketedPrefix(map, key);
   }
 
-  /** Returns the property or environment variable that sets an option, or null if there is none. */
+  /** Returns the property or environment variable for an option, or null for an unknown option. */
   static @Nullable String propertyToSet(String cache, PaddockProperties properties, String name) {
     Function<CacheSettings, ? extends @Nullable Object> setting =
         switch (name) {

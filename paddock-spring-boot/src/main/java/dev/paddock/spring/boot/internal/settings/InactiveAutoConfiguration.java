@@ -24,7 +24,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Warns of what an application loses if Paddock is switched off or lacks Spring Data Redis. */
+/** Logs which features are lost if Paddock is switched off or Spring Data Redis is missing. */
 @AutoConfiguration
 public final class InactiveAutoConfiguration implements SmartInitializingSingleton {
   private static final Log log = Logs.named("PaddockAutoConfiguration");

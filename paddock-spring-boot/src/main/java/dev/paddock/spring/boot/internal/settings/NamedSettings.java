@@ -35,7 +35,7 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
     return (NamedSettings) properties.getCaches();
   }
 
-  /** Returns the variables for all caches, those with the highest precedence first. */
+  /** Returns the environment variables of all caches, highest precedence first. */
   public static List<Variable> variables(PaddockProperties properties) {
     return of(properties).variables;
   }
@@ -49,7 +49,6 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
     return all.stream().filter(each -> each.cache.equals(letters)).toList();
   }
 
-  /** Returns the letters and digits of a name, in lower case. */
   public static String normalize(String name) {
     StringBuilder letters = new StringBuilder();
     name.codePoints()

@@ -90,7 +90,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     return bind(environment, BindHandler.DEFAULT);
   }
 
-  /** Binds a copy, and lets the given handler decide about values of the wrong type. */
+  /** Binds a copy of the properties. The given handler deals with values of the wrong type. */
   public static PaddockProperties bind(Environment environment, BindHandler parent) {
     PaddockProperties properties = new PaddockProperties();
     Binder.get(environment)
@@ -128,7 +128,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     /** Whether the properties bean was bound before, which makes this binding a refresh. */
     private AtomicBoolean boundBefore = new AtomicBoolean();
 
-    /** The name of the environment variable, if this handler binds just one. */
+    /** The name of the environment variable, if this handler binds a single variable. */
     private @Nullable String variable;
 
     Handler(BindHandler parent, Environment environment, Consumer<String> log) {
@@ -180,7 +180,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           warnings.add(warning);
         }
       }
-      // Check that the overload-exceptions extend Throwable, because Spring only loads them.
+      // Reject overload-exceptions that are not Throwables, because Spring accepts any class.
       if (isBindingPaddockProperties()
           && name.getLastElement(Form.UNIFORM).equals("overloadexceptions")
           && result instanceof List<?> types) {
@@ -223,7 +223,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
     /**
      * Logs a warning for the real bean only. Newer versions of Spring Cloud bind a temporary
-     * instance first, which would duplicate it.
+     * instance first, which would duplicate the warning.
      */
     private void warn(String warning) {
       if (properties != null

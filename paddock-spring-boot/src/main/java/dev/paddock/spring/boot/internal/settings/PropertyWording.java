@@ -33,9 +33,8 @@ public class PropertyWording extends Wording {
   private final PaddockProperties properties;
 
   /**
-   * Creates the wording of a cache.
-   *
-   * @param cache supplies the cache's current name in properties, or "" if only the defaults apply
+   * Creates the wording of a cache's messages.
+   * @param cache supplies the cache's name in {@code paddock.caches}, or "" if only defaults apply
    */
   public PropertyWording(Supplier<String> cache, PaddockProperties properties) {
     this.cache = cache;

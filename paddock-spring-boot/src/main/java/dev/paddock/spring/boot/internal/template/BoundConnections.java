@@ -19,7 +19,7 @@ final class BoundConnections {
     return TransactionSynchronizationManager.getResource(template.getRequiredConnectionFactory());
   }
 
-  /** Returns whether the connection belongs to a Spring transaction that may write. */
+  /** Returns whether the connection belongs to a read-write Spring transaction. */
   static boolean isManaged(@Nullable Object holder) {
     return CacheTransaction.mayWrite()
         && holder instanceof ResourceHolderSupport support

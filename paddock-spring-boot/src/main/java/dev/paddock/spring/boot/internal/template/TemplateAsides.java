@@ -25,7 +25,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.RedisTemplate;
 
-/** Creates cache-asides on the engines of the adopted caches, one per connection factory. */
+/** Creates cache-asides, which share their connection factory's engine with adopted caches. */
 public final class TemplateAsides implements CacheAsideFactory, SmartInitializingSingleton {
   private static final String INTERCEPTION_WARNING =
       "its cache-asides have no early refresh, no shared load in an outage, and no replay of"
@@ -66,7 +66,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     this.adoption = adoption;
   }
 
-  /** Returns a factory whose cache-asides send only their templates' plain commands. */
+  /** Returns a factory of unprotected cache-asides, which only call their templates. */
   public static TemplateAsides plain(PaddockProperties properties) {
     return new TemplateAsides(null, properties, () -> CallTrace.NONE, false);
   }
@@ -103,7 +103,6 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     return adoption == null || factory == null ? null : adoption.storeOf(factory);
   }
 
-  /** Returns the names of the cache-asides that were created during startup. */
   public List<String> names() {
     return createdDuringStartup.stream().map(Declared::name).toList();
   }

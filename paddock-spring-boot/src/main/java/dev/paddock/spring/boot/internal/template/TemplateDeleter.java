@@ -60,13 +60,12 @@ class TemplateDeleter extends KeyDeleter {
 
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
-    // Do not batch a DEL that a cluster client may split, or a value could go before its lease.
+    // Do not batch a DEL that may span shards, or a value could be deleted before its lease.
     boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().isCrossSlotAtomic());
     if (alone || !Thread.currentThread().equals(batchingThread)) {
       return super.del(keys);
     }
     batchedKeys.addAll(List.of(keys));
-    // Retry these keys alone if Redis rejects the batched DEL, as with CROSSSLOT.
     return fallBackOnErrorReply(batchReply, refusal -> super.del(keys));
   }
 

@@ -25,9 +25,8 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /**
  * Writes and deletes one key of a template, with the same calls as hand-written code.
- *
- * @param serializedKey serializes the key, which plain commands do not need
- * @param leaseRevoker revokes the key's leases; null if Paddock is switched off
+ * @param serializedKey serializes the key on demand, because only {@link #deleteMatching} needs it
+ * @param leaseRevoker revokes the key's leases; null without an engine, as when Paddock is off
  */
 record TemplateKeyWriter<K, V>(
     RedisTemplate<K, V> template,
@@ -103,7 +102,7 @@ record TemplateKeyWriter<K, V>(
     RedisCallback<Boolean> isDeferred =
         connection -> {
           boolean deferred = connection.isPipelined() || connection.isQueueing();
-          // Skip a MULTI that Spring manages, because the commit revokes the leases before EXEC.
+          // Do not revoke here in a MULTI that Spring manages: the commit does so before EXEC.
           if (deferred && !(connection.isQueueing() && isManaged(holder))) {
             revoker().revokeInPipeline(ranges, connection);
           }

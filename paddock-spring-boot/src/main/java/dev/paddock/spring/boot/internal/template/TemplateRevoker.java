@@ -22,14 +22,14 @@ import java.util.concurrent.CompletionStage;
 import org.springframework.data.redis.connection.RedisConnection;
 
 /**
- * Revokes the leases of the keys that a template writes, so that running loads cannot store.
- *
- * <p>A pipelined or queued write does not wait for its revocation, because that would cost a round
- * trip per key, or half a timeout if the callers hold the whole pool. To still revoke first, a
- * plain template's pipeline on Lettuce or Jedis carries the revocations itself, and a Spring
- * transaction revokes at the commit, before EXEC. In any other pipeline, the revocation runs in the
- * background. It also does in the application's own MULTI, where an extra command would change the
- * reply of EXEC. Another process can then store a value in between, as it could without Paddock.
+ * Revokes the leases of the keys that a template writes, so running loads cannot store old values.
+ * <p>A write in a pipeline or MULTI does not wait for its revocation. Waiting would cost a round
+ * trip per key, or half a timeout if the callers hold the whole pool. The revocation still comes
+ * first in two cases: a plain template on Lettuce or Jedis sends it in the same pipeline, and a
+ * Spring transaction sends it at the commit, before EXEC.
+ * <p>The revocation runs in the background for other pipelines, and for the application's own
+ * MULTI, where an extra command would change the reply of EXEC. Another process can then store a
+ * value between the write and the revocation, as it could without Paddock.
  */
 record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
     implements CommitRevocations.Target {

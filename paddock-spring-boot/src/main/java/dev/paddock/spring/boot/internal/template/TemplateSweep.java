@@ -20,11 +20,7 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /** Deletes the keys that match a pattern on a template's own connection. */
 record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
-  /**
-   * Scans for the matching keys, and deletes them.
-   *
-   * @param managed whether Spring manages the MULTI, and so sends reads on another connection too
-   */
+  /** Deletes the keys. If Spring manages the open MULTI, the scan uses a second connection. */
   void run(BooleanSupplier managed) {
     RedisCallback<Boolean> sweep =
         connection -> {

@@ -23,9 +23,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class CacheTransaction implements TransactionSynchronization, Ordered {
   /**
-   * How many loads may wait for a commit, counted separately for annotations and cache-asides. Each
-   * holds about 5 KB, so any further ones take no lease, and are stored as they are without
-   * Paddock.
+   * How many loads may wait for a commit, counted separately for annotations and cache-asides. The
+   * limit bounds memory, because each load holds about 5 KB. Further loads take no lease, and store
+   * their values as they would without Paddock.
    */
   public static final int MAX_DEFERRED_LOADS = 5_000;
 
@@ -47,13 +47,11 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   private CacheTransaction() {}
 
-  /** Returns whether this thread is in a transaction that supports synchronizations. */
   public static boolean isActive() {
     return TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.isActualTransactionActive();
   }
 
-  /** Returns whether this thread is in an {@linkplain #isActive active} read-write transaction. */
   public static boolean mayWrite() {
     return isActive() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   }
@@ -65,7 +63,8 @@ public final class CacheTransaction implements TransactionSynchronization, Order
             instanceof CacheTransaction bound)) {
       return null;
     }
-    // Ignore a completed transaction whose callback began this one, as Spring leaves it bound.
+    // Ignore the instance of a finished transaction. It can still be bound if one of that
+    // transaction's callbacks has begun the current transaction.
     return !bound.completing
             || TransactionSynchronizationManager.getSynchronizations().contains(bound)
         ? bound
@@ -82,15 +81,14 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return found;
   }
 
-  /** Returns how many cache-aside values are waiting for this thread's commit. */
   public static int deferredFills() {
     CacheTransaction transaction = current();
     return transaction == null ? 0 : transaction.fills.size();
   }
 
   /**
-   * Runs a step when this thread's read-write transaction has ended, unless that is known to have
-   * committed. It replaces the earlier step for the same key.
+   * Registers a step that runs if this thread's read-write transaction rolls back or its outcome is
+   * unknown. The step replaces any earlier step for the same key.
    */
   public static void onRollback(Object key, Runnable step) {
     if (mayWrite()) {
@@ -210,7 +208,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   @Override
   public int getOrder() {
-    // Run before the application's callbacks, which may read, and before the template's EXEC.
+    // Run before the template's EXEC, and before application callbacks that may read the cache.
     return Ordered.HIGHEST_PRECEDENCE + 1_000;
   }
 

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A thread-local value that is set while a task runs. It carries a call's context past the
- * application's cache decorators, from the interceptor to the writer. The value is then cleared, so
- * a pooled thread cannot keep the class loader alive. Each package has its own instances, because
- * one shared context type would depend on higher layers.
+ * application's cache decorators, from the interceptor to the writer. The value is cleared after
+ * the task, so a pooled thread cannot keep the class loader alive. Each package has its own
+ * instances, because a single context class would have to depend on the packages that use it.
  */
 public final class CallLocal<V> {
   @SuppressWarnings("ThreadLocalUsage") // Every instance of this class is a constant.
@@ -23,7 +23,7 @@ public final class CallLocal<V> {
 
   /**
    * Runs a task with the given value, and then restores the previous one. It also restores the
-   * {@link WriteIntent}, because a transaction that ends inside the task clears it.
+   * {@link WriteIntent}, because a transaction that ends inside the task resets the intent.
    */
   public <T extends @Nullable Object> T callWith(@Nullable V value, Supplier<T> task) {
     V outer = current.get();
@@ -37,7 +37,10 @@ public final class CallLocal<V> {
     }
   }
 
-  /** Works like {@link #callWith}, but saves stack frames. Run the result to restore the value. */
+  /**
+   * Sets the value, and returns a task that restores the previous one. Unlike {@link #callWith},
+   * this adds no stack frames around the work.
+   */
   public Runnable enter(@Nullable V value) {
     V outer = current.get();
     WriteIntent intent = WriteIntent.current();

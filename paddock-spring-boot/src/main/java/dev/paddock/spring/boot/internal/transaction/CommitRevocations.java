@@ -25,12 +25,11 @@ import org.jspecify.annotations.Nullable;
  * when its method ends.
  */
 public final class CommitRevocations {
-  /** A cache whose leases can be revoked. */
   public interface Target {
     /** Starts revoking leases. Returns null if the commit must not wait for that. */
     @Nullable Pending revokeLeases(Collection<KeyRange> ranges);
 
-    /** Revokes leases without blocking. The future completes once later writes are safe from it. */
+    /** Starts a revocation. The future completes once it can no longer undo later writes. */
     default CompletableFuture<?> revokeLeasesAsync(Collection<KeyRange> ranges) {
       revokeLeases(ranges);
       return CompletableFuture.completedFuture(true);
@@ -73,7 +72,10 @@ public final class CommitRevocations {
     ranges.forEach(range -> add(unawaited, range));
   }
 
-  /** Records an eviction in this thread's read-write transaction, or else for {@link #collect}. */
+  /**
+   * Remembers evicted keys for a second revocation. They go to this thread's read-write transaction
+   * or, if there is none, to the instance whose {@link #collect} is running.
+   */
   public static void add(Target cache, KeyRange range) {
     CommitRevocations own =
         CacheTransaction.mayWrite()
@@ -89,7 +91,7 @@ public final class CommitRevocations {
 
   /**
    * Revokes a key's leases if this thread's transaction has evicted or cleared it, because running
-   * loads may have read the old row. Returns whether it has.
+   * loads may have read the old row. Returns whether the key was evicted or cleared.
    */
   public static boolean revokeIfEvicted(dev.paddock.Cache<?, ?> engine, byte[] engineKey) {
     CacheTransaction transaction = CacheTransaction.current();
@@ -111,7 +113,10 @@ public final class CommitRevocations {
     return false;
   }
 
-  /** Revokes the leases without blocking. Each subscriber of a publisher may call this again. */
+  /**
+   * Revokes the leases without blocking. It keeps the evicted keys, because a method that returns a
+   * publisher revokes them once for each subscriber.
+   */
   public CompletableFuture<?> revokeAsync() {
     return CompletableFuture.allOf(
         evictions.entrySet().stream()

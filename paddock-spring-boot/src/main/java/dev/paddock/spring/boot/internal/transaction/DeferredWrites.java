@@ -17,7 +17,6 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
  * changed already.
  */
 public final class DeferredWrites {
-  /** A write of one key, or a clear if the key is null. */
   private record Write(String cache, @Nullable Object key) {
     static Write of(Cache cache, @Nullable Object key) {
       // Compare numbers and UUIDs as text, because 42 and "42" are the same key in Redis.

@@ -16,11 +16,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The outbox deliveries that this thread's commits have started.
- *
- * <p>Spring runs every transaction callback before it releases the connection, so a callback that
- * waited for Redis would drain the pool in an outage. The thread waits later instead: once it has
- * released the connection, or when it is about to use Redis anyway. Wrapping the transaction
- * manager would also cover {@code TransactionTemplate}, but would change that bean's type.
+ * <p>Spring runs every transaction callback before it releases the database connection, so a
+ * callback that waited for Redis would drain the pool in an outage. The thread waits later instead:
+ * once it has released the connection, or when it is about to use Redis anyway. Paddock could also
+ * wait right after a {@code TransactionTemplate} by wrapping the transaction manager, but that
+ * would change the bean's type.
  */
 public final class OutboxDeliveries {
   private static final long MAX_WAIT_SECONDS = 30;
@@ -31,7 +31,7 @@ public final class OutboxDeliveries {
 
   private OutboxDeliveries() {}
 
-  /** Starts delivering the rows of committed transactions, without blocking. */
+  /** Starts delivering the outbox rows of committed transactions, without blocking. */
   public static void start(Collection<OutboxTransaction> committed) {
     for (OutboxTransaction transaction : committed) {
       OutboxDeliveries started = STARTED.get();
@@ -59,9 +59,10 @@ public final class OutboxDeliveries {
     return null;
   }
 
-  /** Runs a write once the deliveries have ended. {@link #await} then waits for that too. */
+  /** Runs a write once the deliveries have ended. {@link #await} also waits for this write. */
   public void runAfterDeliveries(Runnable write, Executor executor) {
-    // Read the field again, because the write's own transaction may have committed meanwhile.
+    // Read the deliveries field again after waiting, because the write's own transaction may have
+    // committed meanwhile and started another delivery.
     laterWrites =
         CompletableFuture.allOf(
             laterWrites, deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));

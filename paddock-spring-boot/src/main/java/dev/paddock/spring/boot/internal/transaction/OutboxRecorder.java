@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Adds a row to the outbox if the calling thread is in a transaction that can take one. */
+/** Adds a row to the outbox if the calling thread is in a transaction that can insert it. */
 public interface OutboxRecorder {
   OutboxRecorder NONE = row -> {};
 
@@ -37,7 +37,7 @@ public interface OutboxRecorder {
    */
   default void onRollback(Runnable step) {}
 
-  /** Returns whether an outbox and its change log are available. If not, all checks are null. */
+  /** Returns whether staleness checks are possible. They need an outbox and its change log. */
   default boolean checksValues() {
     return false;
   }
@@ -47,12 +47,12 @@ public interface OutboxRecorder {
     return null;
   }
 
-  /** Returns a staleness check for the value that this thread is about to put. */
+  /** Returns a staleness check for the value that this thread is about to put, or null. */
   default @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
-  /** Works like {@link #checkOfPut}, but returns null unless the value may predate the call. */
+  /** Like {@link #checkOfPut}, but only for a value that may have been read before this call. */
   default @Nullable StalenessCheck checkOfPutIfAbsent(
       String name, Cache<Object, ?> engine, Object key) {
     StalenessCheck check = checkOfPut(name, engine, key);

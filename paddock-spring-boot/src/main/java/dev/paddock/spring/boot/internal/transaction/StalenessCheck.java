@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 public interface StalenessCheck {
 
   /**
-   * Checks that no commit has outdated the value. The result is conclusive once the value is stored
-   * or its lease is granted, and completes on a thread of the store.
+   * Completes with true if no commit has outdated the value, on a thread of the store. The answer
+   * is conclusive once the value has been stored or its lease has been granted.
    */
   CompletableFuture<Boolean> isCurrent();
 

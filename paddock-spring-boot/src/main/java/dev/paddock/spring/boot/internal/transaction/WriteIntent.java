@@ -10,18 +10,18 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Why this thread is writing to a cache, for the code below the application's cache decorators. */
+/** Tells the code behind the application's cache decorators why this thread is writing. */
 public enum WriteIntent {
-  /** Any other write: an eviction, a clear, or a direct put by application code. */
+  /** The default: an eviction, a clear, or a direct put by application code. */
   OTHER,
-  /** Stores a cacheable method's result. If that fails, no old value is left behind. */
+  /** Stores a cacheable method's result after a miss. If the put fails, no old value remains. */
   FILL,
   /** Stores the result of a {@code CachePut} method. */
   UPDATE,
   /** Only adds an eviction to the outbox, and leaves Redis alone. */
   RECORD;
 
-  /** This thread's intent. Null means OTHER, so pooled threads do not retain the class loader. */
+  /** This thread's intent. OTHER is stored as null, so that threads leak no class loader. */
   private static final ThreadLocal<@Nullable WriteIntent> CURRENT = new ThreadLocal<>();
 
   public static WriteIntent current() {

@@ -21,11 +21,10 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
 /**
- * The classes that stored values of one cache may name. Thread-safe.
- *
- * <p>Allowed are the declared types, the types of their fields, subclasses of both, and classes
- * that this process has stored. JDK types never admit their subclasses. If the declarations leave a
- * type open, as {@code Object} does, the application's own data classes are allowed too.
+ * The allowlist of classes that one cache may deserialize. Thread-safe.
+ * <p>It holds the declared types, the types of their fields, subclasses of both, and classes that
+ * this process has stored. Declaring a JDK type does not allow its subclasses. If no type is
+ * declared, or one as general as {@code Object}, the application's data classes are allowed too.
  */
 public final class AllowedClasses {
   private static final Set<Class<?>> OPEN_TYPES =
@@ -43,7 +42,7 @@ public final class AllowedClasses {
     packages = basePackages.stream().map(name -> name + ".").toList();
   }
 
-  /** Allows a type that a cached method returns or a property names. */
+  /** Allows a cached method's return type, or a type that a configuration property names. */
   public void declare(Type type) {
     hasDeclaredTypes = true;
     visit(type, true);
@@ -110,7 +109,7 @@ public final class AllowedClasses {
         }
       }
     } catch (LinkageError | TypeNotPresentException e) {
-      // Skip a class with a field type that is missing. Storing such a value logs a warning.
+      // Skip the class if a field's type cannot be loaded. Storing an instance logs a warning.
       return;
     }
     allowed.put(type.getName(), type);

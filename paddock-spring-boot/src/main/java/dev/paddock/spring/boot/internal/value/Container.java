@@ -136,7 +136,7 @@ enum Container {
     return (readOnly || view) && !(value instanceof Queue) ? equivalentKind(value, readOnly) : null;
   }
 
-  /** Picks the standard collection that behaves like a view or wrapper. */
+  /** Picks the standard kind of collection that can stand in for the given view or wrapper. */
   private static Container equivalentKind(Object value, boolean readOnly) {
     if (!(value instanceof Set || value instanceof Map)) {
       return readOnly ? READ_ONLY_LIST : ARRAY_LIST;
@@ -179,7 +179,7 @@ enum Container {
     return keys.hasCharacteristics(Spliterator.SORTED) ? keys.getComparator() : null;
   }
 
-  /** Returns the comparator (or its index), enum constant or locale for {@link #create}. */
+  /** Returns the argument for {@link #create}: a comparator or its index, an enum or a locale. */
   @Nullable Object constructorArgument(Object value) {
     return switch (this) {
       case TREE_SET,
@@ -211,7 +211,6 @@ enum Container {
     };
   }
 
-  /** Creates the empty, mutable collection that receives the items. */
   Object create(@Nullable Object parameter) {
     return switch (this) {
       case ARRAY_LIST,
@@ -249,7 +248,6 @@ enum Container {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
-  /** Wraps the backing collection in a live read-only view, if this kind needs one. */
   Object view(Object backing) {
     return switch (this) {
       case SMALL_LIST_OF, LIST_OF, SINGLETON_LIST, READ_ONLY_LIST ->

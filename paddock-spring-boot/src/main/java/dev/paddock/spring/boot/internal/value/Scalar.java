@@ -146,7 +146,7 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
     BY_NAME.put(name, scalar);
   }
 
-  /** Registers a type whose text form may be lossy. Each value is checked by parsing it back. */
+  /** Registers a type whose text form may be lossy, and rejects values that do not round-trip. */
   private static <T> void addChecked(
       Class<T> type, Function<T, String> format, Function<String, T> parse) {
     add(

@@ -31,7 +31,6 @@ public final class TreeReader {
     this.classes = classes;
   }
 
-  /** Returns a new value, built from allowed classes only. */
   public static Object read(List<?> tree, AllowedClasses classes) {
     TreeReader reader = new TreeReader(classes);
     Object value = requireNonNull(reader.readNode(tree.get(0)));
@@ -113,8 +112,8 @@ public final class TreeReader {
   }
 
   /**
-   * Fills a collection. Returns false if it defers that, because keys in a reference cycle can't be
-   * hashed or compared yet.
+   * Adds the items to a collection. Returns false if this is postponed until the whole tree is
+   * read, because keys in a reference cycle can't be hashed or compared yet.
    */
   private boolean fill(Object container, List<?> nodes) {
     List<@Nullable Object> items = new ArrayList<>(nodes.size());

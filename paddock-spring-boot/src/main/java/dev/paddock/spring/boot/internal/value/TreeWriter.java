@@ -56,7 +56,7 @@ public final class TreeWriter {
     this.forComparison = forComparison;
   }
 
-  /** Returns a list that holds the root node, and reports the classes that the value uses. */
+  /** Returns a value's tree as a one-element list, and reports each class that the value uses. */
   public static List<@Nullable Object> write(Object value, Consumer<Class<?>> classes) {
     return list(new TreeWriter(classes, false).writeNode(value));
   }

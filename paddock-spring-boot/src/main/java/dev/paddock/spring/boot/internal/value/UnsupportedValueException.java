@@ -4,9 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.value;
 
-/**
- * Thrown when a value can't be stored or restored exactly. The message names classes, never data.
- */
+/** Thrown if a value can't be stored or restored exactly. Messages name classes, never data. */
 public final class UnsupportedValueException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

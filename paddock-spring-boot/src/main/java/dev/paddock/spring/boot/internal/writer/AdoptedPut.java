@@ -51,8 +51,8 @@ public record AdoptedPut(
 
   /**
    * Sends the put if {@code due} yields true, and otherwise evicts the key, so the old value is
-   * always removed. Both run on this thread, on which a custom writer may depend. It awaits {@code
-   * due} after the revocation, so that in an outage the two share one timeout.
+   * always removed. The command runs on this thread, which a custom writer may need. Leases are
+   * revoked before {@code due} is awaited, so that in an outage the two timeouts overlap.
    */
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
@@ -67,7 +67,7 @@ public record AdoptedPut(
         });
   }
 
-  /** Adds a put that is sent by {@link #store} to the application's statistics. */
+  /** Counts this put in Spring's cache statistics, which {@link #store} does not update. */
   public void countInStatistics() {
     writes.writer().statistics().incPuts(writes.cache().name());
   }

@@ -48,7 +48,8 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (writer.revokesOnSameServer() || !started.isCompletedExceptionally()) {
         return started;
       }
-      // Only warn: the failed lease revocation may have gone to another server than the write.
+      // Warn of the failed revocation, but let the write proceed. The write may go to a different
+      // server that is still up.
       writer.warnOfFailedRevocation();
       return completedFuture(true);
     }

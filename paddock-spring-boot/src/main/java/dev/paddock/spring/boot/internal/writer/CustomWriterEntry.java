@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
-/** A key that a caller did not find through a custom writer or connection factory. */
+/** A cache miss in an adopted cache that has a custom writer or connection factory. */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   private static final Duration WRITE_WAIT = Duration.ofSeconds(1);
@@ -125,7 +125,6 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
     return synchronousStore(put -> ExpectedPut.capture(id(), load, fill, put));
   }
 
-  /** Stores a value. If the writer is asynchronous, waits up to {@link #WRITE_WAIT} for it. */
   private boolean write(byte[] value, @Nullable Duration ttl) {
     WriterBinding writer = writerKey.writer();
     String name = writerKey.cache().name();

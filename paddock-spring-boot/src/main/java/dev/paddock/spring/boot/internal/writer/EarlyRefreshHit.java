@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A hit whose caller tries to refresh the value early.
  *
- * @param value what the caller gets unless its refresh yields a value to store
+ * @param value the cached value, which the caller gets if the refresh yields nothing to store
  */
 public record EarlyRefreshHit(
     WriterRead.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {

@@ -103,10 +103,9 @@ public class FactoryDeleter extends KeyDeleter {
 
   /**
    * Lists keys by SCAN, or by KEYS if the batch size is 0.
-   *
-   * <p>Closing Spring's cursor closes its connection, and so does a refusal. A pooled Jedis that is
-   * closed twice reconnects without AUTH and SELECT, so the cursor stays open, and is not used
-   * until Redis has accepted a SCAN.
+   * <p>Spring's cursor closes its connection when the cursor is closed or Redis refuses the SCAN. A
+   * pooled Jedis that is closed twice reconnects without AUTH and SELECT. This method therefore
+   * leaves the cursor open, and on Jedis first checks that Redis accepts a SCAN.
    */
   public static Iterator<byte[]> list(RedisConnection connection, byte[] pattern, int scan) {
     ScanOptions options = options(pattern, scan);
@@ -161,8 +160,8 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   /**
-   * Omits the change log's key, which a clear without a prefix matches. Deleting the log would make
-   * all values that are about to be stored count as outdated.
+   * Omits the key of the outbox's change log, which a clear without a prefix matches. Deleting the
+   * log would make all values that are about to be stored count as outdated.
    */
   private static List<byte[]> withoutChangeLogKey(List<byte[]> keys) {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();
@@ -201,7 +200,7 @@ public class FactoryDeleter extends KeyDeleter {
   public @Nullable Scope scopeOf(KeyRange range) {
     String text = new String(range.bytes(), UTF_8);
     int standard = text.indexOf(name + "::");
-    // Trust only Spring's "name::" prefix to be exclusive. Others may also match unrelated data.
+    // Assume that only Spring's "name::" prefix is unique to the cache. A custom one may be shared.
     String prefix = standard >= 0 ? text.substring(0, standard) + name + "::" : writer.prefix(name);
     KeyRange whole = prefix == null ? null : range.widenedTo(prefix);
     return whole == null ? null : new Scope(whole, standard >= 0);

@@ -48,7 +48,7 @@ final class InterceptedWrites {
     public Writes.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
       Writes.Pending fence =
           writes.cache().writes().revokeLeases(ranges, writes.deleter(), writes.ownGrants(ranges));
-      // With the outbox, the commit must not wait for Redis while it holds its connection.
+      // With the outbox, do not make the commit wait for Redis: it holds a database connection.
       return waits && !storeWriters.hasOutbox() ? fence : null;
     }
   }
@@ -85,8 +85,7 @@ final class InterceptedWrites {
             (byte[]) requireNonNull(call.getArguments()[2]),
             () -> {
               if (!new WriterKey(writer, cache, key).awaitPendingWrites()) {
-                // Repeat the failed delete, or throw, so that putIfAbsent never returns an evicted
-                // value.
+                // Retry the failed delete first, so that an evicted value is never returned.
                 writes.deleteNow(KeyRange.key(key));
               }
               return call.proceed();
@@ -151,7 +150,10 @@ final class InterceptedWrites {
         && writes.ownGrants(List.of(pattern)).isEmpty();
   }
 
-  /** Treats a key as evicted by this thread's transaction, which is about to load it. */
+  /**
+   * Treats a key as already evicted by this thread's transaction, which is about to load it. Spring
+   * defers the actual write until the commit, but the database row has changed already.
+   */
   void onDeferredWrite(byte[] key) {
     CommitRevocations.add(
         new CommitTarget(writes, storeWriters, false), writes.toEngineRange(KeyRange.key(key)));
@@ -178,14 +180,13 @@ final class InterceptedWrites {
         : bypass;
   }
 
-  /** Returns whether to use {@link ProbingDeleter}. A pending write would outdate its answer. */
+  /** Returns whether to use {@link ProbingDeleter}, whose EXISTS cannot see pending writes. */
   private boolean mayProbe(KeyRange range) {
     return CacheTransaction.isActive()
         && writer.store().readsOnePrimary()
         && cache.writes().pending(range.bytes()) == null;
   }
 
-  /** Counts a key's eviction in Spring's statistics on the writer's behalf. Returns null. */
   private @Nullable Object countEviction(KeyRange range) {
     if (!range.isPattern()) {
       writer.statistics().incDeletes(cache.name());
@@ -193,7 +194,6 @@ final class InterceptedWrites {
     return null;
   }
 
-  /** Returns the result of an eviction that has removed nothing. */
   static @Nullable Object emptyResult(MethodInvocation call) {
     return call.getMethod().getReturnType() == boolean.class ? false : null;
   }

@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Revokes leases for {@code evictIfPresent}. One DEL for both value and leases would not show
- * whether the value existed. It sends EXISTS first, so an absent key costs one command and a key
- * being loaded costs three. Only transactions use it, because they often evict absent keys. Only
- * the primary may answer, because applications redeem one-time tokens by that result.
+ * Revokes leases for {@code evictIfPresent}, which must report whether the value existed. One DEL
+ * of both value and leases would not show that. This deleter sends EXISTS first, so an absent key
+ * costs one command and a key being loaded costs three. Only transactions use it, because they
+ * often evict absent keys. The EXISTS must go to the primary, because applications use the result
+ * to redeem one-time tokens.
  */
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;
 
-  /** Whether Redis had neither the value nor a lease. */
   volatile boolean foundNothing;
 
   ProbingDeleter(WriterBinding writer, String name, byte[] key) {

@@ -129,7 +129,7 @@ final class ProtectedRead {
 
   private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
     Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
-    // Do not await pending writes with a custom writer, which may need the caller's thread.
+    // Do not chain a custom writer's read after pending writes: it may need the caller's thread.
     if (pending == null || !writer.isDirect()) {
       return retrieve(read, call, pending == null);
     }

@@ -30,7 +30,7 @@ public final class StoreWriters {
   private final WriterBinding.Shared shared;
   private final AdoptedStore store;
 
-  /** The custom writers, held weakly because applications may create managers on demand. */
+  /** The custom writers, held weakly because applications may create cache managers on demand. */
   private final Set<WriterBinding> customWriters =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
@@ -69,7 +69,6 @@ public final class StoreWriters {
     this.decorator = decorator;
   }
 
-  /** Returns whether the store has no adopted writer, as when only cache-asides use it. */
   public boolean isEmpty() {
     return standardWriter == null && !hasCustomWriter();
   }
@@ -89,9 +88,6 @@ public final class StoreWriters {
     return all.stream().map(writer -> new AdoptedWrites(writer, cache)).toList();
   }
 
-  /**
-   * Returns a deleter for the standard writer's keys that sends its commands on the given route.
-   */
   public Deleter deleterOn(FactoryRoute spare, String name) {
     WriterBinding writer = standardWriter;
     if (writer == null) {

@@ -57,7 +57,7 @@ record UnprotectedKey(
       observation.onRead(found != null);
       return found;
     }
-    // Only observe the reply, so that the application still gets its writer's own future.
+    // Discard the dependent stage, so that the application gets its writer's own future.
     var unused =
         reply.whenComplete(
             (value, failure) -> {
@@ -98,7 +98,7 @@ record UnprotectedKey(
 
   /**
    * Reads, loads and puts in separate calls. The writer's get-or-load would hold a connection
-   * throughout, which the checks of the outbox and of observe mode may need.
+   * during the whole load, while the outbox and observe mode need one for their own reads.
    */
   private byte[] getThenLoad(@Nullable Object[] args) {
     RedisCacheWriter target = writer.target();
@@ -136,7 +136,7 @@ record UnprotectedKey(
 
   /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
   private byte[] store(byte[] value, @Nullable Duration ttl) {
-    // Use get-or-load as a put-if-absent: it returns our own array only if it has stored it.
+    // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
     boolean alreadyPresent =
         writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false) != value;
     if (observation != null) {
@@ -150,7 +150,7 @@ record UnprotectedKey(
     return value;
   }
 
-  /** In observe mode, may check on the put's connection whether the key already has a value. */
+  /** In observe mode, checks for a sample of loads whether another caller has stored a value. */
   void checkBeforeFill() {
     if (observation == null) {
       return;

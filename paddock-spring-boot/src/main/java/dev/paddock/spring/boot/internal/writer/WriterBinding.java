@@ -25,7 +25,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 /**
  * One of the application's cache writers, and the engine of its connection factory.
  *
- * <p>A custom writer or connection factory may change keys, values or the database. Those are
+ * <p>A custom writer or connection factory may change keys, values or the database. Its caches are
  * adopted <em>indirectly</em>: the engine coordinates loads under a key of its own, and values only
  * ever pass through the application's writer. Key prefixes come from a function, because caches are
  * created at runtime and a prefix may depend on the request.
@@ -128,7 +128,7 @@ public abstract sealed class WriterBinding {
     return scanBatchSize;
   }
 
-  /** Returns the engine's key, or key pattern, for one of the application's. */
+  /** Converts an application's key or pattern to the one under which the engine takes leases. */
   byte[] engineKey(byte[] key) {
     return placement.engineKey(key);
   }

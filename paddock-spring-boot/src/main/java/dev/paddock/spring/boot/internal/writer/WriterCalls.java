@@ -25,11 +25,6 @@ public final class WriterCalls {
   private final StoreWriters storeWriters;
   private final WriterBinding writer;
 
-  /**
-   * Binds a writer to the engine of its connection factory.
-   *
-   * @param prefixes returns a cache's key prefix, or null if it has none or it is not known
-   */
   public WriterCalls(
       RedisCacheWriter target, AdoptedStore store, Function<String, @Nullable String> prefixes) {
     this.store = store;
@@ -50,9 +45,7 @@ public final class WriterCalls {
     return store.cache(name);
   }
 
-  /**
-   * Serves a cache that has no engine. An eviction that is only meant for the outbox is skipped.
-   */
+  /** Passes a call straight to the writer, but skips a {@link WriteIntent#RECORD} eviction. */
   public static @Nullable Object passThrough(MethodInvocation call) throws Throwable {
     boolean skipped =
         WriteIntent.current() == WriteIntent.RECORD
@@ -75,7 +68,10 @@ public final class WriterCalls {
     return result;
   }
 
-  /** Reports direct misses and puts by application code, which reveal unprotected loads. */
+  /**
+   * Reports the misses and puts of application code that calls the cache directly. A miss followed
+   * by a put of the same key reveals an unprotected load.
+   */
   private static void countUnprotected(
       String method, AdoptedCache cache, byte[] key, @Nullable Object result) {
     if (result == null && method.equals("get") && WriterRead.current() == null) {
@@ -105,7 +101,7 @@ public final class WriterCalls {
       }
     }
     if (reads && writer.route().hasAddressChanged()) {
-      // Share no loads after the factory's server or database changed: they may be for the old one.
+      // The factory's server or database has changed, so do not join loads meant for the old one.
       return call.proceed();
     }
     return switch (method) {

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 /** One key of an adopted cache, and the commands that Paddock itself sends for it. */
 @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
-  /** Identifies the key in this process. Without a prefix, caches of different names share keys. */
+  /**
+   * Identifies the key in this process. The ID omits the cache name, because caches without a key
+   * prefix share their Redis keys.
+   */
   Object id() {
     return ClaimedEntry.idOf(writer.store(), writer.engineKey(key));
   }
@@ -33,7 +36,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.circuit(cache, key);
   }
 
-  /** Returns whether a load without a lease must store nothing, as the outbox requires. */
+  /** Returns whether a loaded value may be stored only under a lease, as the outbox requires. */
   boolean needsLeaseToStore() {
     return writer.recorder().checksValues();
   }
@@ -44,15 +47,15 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
-  /** Returns whether loaded values are dropped because the circuit breaker is open. */
+  /** Returns whether loaded values go unstored, because the circuit breaker is open. */
   boolean skipsFills() {
     Circuit circuit = circuit();
     return circuit != null && circuit.lastTimeoutIfOpen() != null && cache.bypass() == null;
   }
 
   /**
-   * Waits for this process's unconfirmed writes of the key. Returns false if Redis may still hold a
-   * value that they remove, and throws what the read would throw if Redis is unreachable.
+   * Waits for this process's unconfirmed writes of the key. Returns false if Redis may still hold
+   * the old value. If Redis is unreachable, throws the same exception as a read.
    */
   boolean awaitPendingWrites() {
     if (cache.writes().isIdle()) {
@@ -72,8 +75,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       }
     }
     if (!pending.isDone()) {
-      // Read first, so that in an outage the call fails after one timeout without awaiting the
-      // write.
+      // Send a read before waiting for the write, so that an outage costs only one timeout.
       readAgain();
     }
     return pending.settled().join();

@@ -38,8 +38,8 @@ public final class WriterRead {
   @SuppressWarnings("ArrayRecordComponent")
   public record Reply(WriterKey writerKey, byte @Nullable [] value, State state) {
     /**
-     * Records that the caller goes on to load the value. After a failed read, that shows that
-     * callers tolerate read errors, so the circuit breaker may reject other reads.
+     * Records that the caller goes on to load the value. If the read failed, the application
+     * evidently ignores read errors, so the circuit breaker may make other reads fail fast.
      */
     public void onLoad() {
       Circuit circuit = state == State.FAILED ? writerKey.circuit() : null;
@@ -57,8 +57,8 @@ public final class WriterRead {
     }
 
     /**
-     * Returns whether callers can share a load after this read. A custom writer's callers get the
-     * value only from Redis, so they cannot after a failed or untrusted read.
+     * Returns whether callers can share a load after this read. With a custom writer, waiters must
+     * read the loaded value from Redis, so a failed or untrusted read rules out sharing.
      */
     public boolean isShareable() {
       return state == State.ANSWERED || writerKey.writer().isDirect();
@@ -124,7 +124,8 @@ public final class WriterRead {
       reads++;
       return null;
     }
-    // Skip the key check for a single read, since a computed prefix may differ on this thread.
+    // Compare keys only if the original lookup made several reads. A single read needs no check,
+    // which could fail because a computed key prefix may differ on this thread.
     return reads == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
         ? valueToReplay
         : null;
@@ -137,7 +138,7 @@ public final class WriterRead {
     }
   }
 
-  /** Notes a {@code sync} lookup that found a value or failed. */
+  /** Saves the first hit or failure of a {@code sync} lookup for {@link #rejectSyncReply}. */
   void onSyncLookup(Reply ended) {
     syncReply = syncReply == null ? ended : syncReply;
   }
@@ -160,9 +161,6 @@ public final class WriterRead {
     return receivedSharedValue;
   }
 
-  /**
-   * Returns and clears the reply that {@link #rejectSyncReply} saved for this key, or returns null.
-   */
   @Nullable Reply takeRejected(byte[] key) {
     Reply first = rejectedReply;
     if (first == null || !Arrays.equals(first.writerKey().key(), key)) {
@@ -172,7 +170,7 @@ public final class WriterRead {
     return first;
   }
 
-  /** Returns whether the current thread is the Redis client's, which delivered the reply. */
+  /** Returns whether this is the Redis client's thread that delivered the reply. */
   public boolean onClientThread() {
     return Thread.currentThread().equals(replyThread) && !reader.equals(replyThread);
   }
@@ -182,7 +180,6 @@ public final class WriterRead {
     return valueToReplay != null || rejectedReply != null;
   }
 
-  /** Notes a read of a cache whose protection is off. */
   void onBypass(byte[] key, @Nullable Observation counts) {
     bypassedKey = key;
     observation = counts;
