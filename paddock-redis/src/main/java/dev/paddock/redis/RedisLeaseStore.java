@@ -221,8 +221,10 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     acknowledging.whenComplete(
         (count, error) -> {
           if (error != null) {
-            result.completeExceptionally(
-                Failures.of(operation, "the lease " + name, Completions.unwrapAll(error)));
+            Throwable cause = Completions.unwrapAll(error);
+            String message = Failures.of(operation, "the lease " + name, cause).getMessage();
+            // The lease has been written even if Redis rejected WAIT, so it needs a release.
+            result.completeExceptionally(new StoreException(String.valueOf(message), cause, true));
           } else if (count >= requiredAcks && server.equals(transport.nodeOf(key))) {
             result.complete(reply);
           } else {

@@ -79,6 +79,20 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
+  void grant_whoseWaitIsDenied_isAFailureWhoseLeaseMayBeThere() {
+    transport.reply = reply("GRANTED", NOW, "0001795966624165000", NONE);
+    transport.onWait =
+        () -> {
+          throw new RedisReplyException("NOPERM no permissions to run the 'wait' command");
+        };
+
+    assertThatThrownBy(() -> value(acquire()))
+        .cause()
+        .hasMessageContaining("NOPERM")
+        .matches(error -> ((StoreException) error).mayHaveHappened());
+  }
+
+  @Test
   void refusal_asksNoReplica() {
     transport.reply = reply("HELD", NOW, "0000000000000000000", NONE);
 
