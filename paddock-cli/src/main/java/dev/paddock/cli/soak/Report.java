@@ -141,7 +141,7 @@ record Report(
             + (hasRegisterWorkload()
                 ? bites
                     ? "the unfenced registers lost updates, so the faults were effective"
-                    : "the unfenced registers lost nothing: the faults had no effect"
+                    : "an unfenced register lost nothing: the faults had no effect there"
                 : "no registers")
             + (interrupted ? "; interrupted" : "")
             + ".\nAgain: "

@@ -86,7 +86,7 @@ final class BulkInvalidation {
                 + keys.size()
                 + " keys of cache "
                 + cache
-                + " failed, starting with:  "
+                + " failed, starting with: "
                 + first.getMessage(),
             first,
             failures.stream()

@@ -370,7 +370,7 @@ final class BulkRead<K, V> {
             + asked.size()
             + " keys of cache "
             + cache
-            + " failed, starting with:  "
+            + " failed, starting with: "
             + first.getValue().getMessage()
             + " (result() has each key's outcome)",
         result);

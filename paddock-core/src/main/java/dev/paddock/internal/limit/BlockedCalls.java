@@ -44,8 +44,8 @@ final class BlockedCalls {
     final List<Permit> heldPermits;
     final long startNanos;
 
-    Wait(@Nullable StoreKey keyDigest, List<Permit> heldPermits, long startNanos) {
-      this.keyDigest = keyDigest == null ? null : digest(keyDigest);
+    Wait(@Nullable StoreKey key, List<Permit> heldPermits, long startNanos) {
+      this.keyDigest = key == null ? null : digest(key);
       this.heldPermits = heldPermits;
       this.startNanos = startNanos;
     }

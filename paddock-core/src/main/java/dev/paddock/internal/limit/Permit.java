@@ -42,9 +42,9 @@ public final class Permit {
     /** Releases the queued load's lease. Runs if a loader in another process needs the key. */
     final Runnable yieldLease;
 
-    public KeyDemand(StoreKey keyDigest, Runnable yieldLease) {
+    public KeyDemand(StoreKey key, Runnable yieldLease) {
       this.yieldLease = yieldLease;
-      this.keyDigest = BlockedCalls.digest(keyDigest);
+      this.keyDigest = BlockedCalls.digest(key);
     }
   }
 

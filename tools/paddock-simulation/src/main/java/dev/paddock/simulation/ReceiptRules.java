@@ -130,7 +130,7 @@ final class ReceiptRules {
       world.reportViolation(
           Invariant.I35, "the value of " + load + " was left unconfirmed for no reason");
     } else if (!load.unconfirmed && then.confirmable && then.inDoubt) {
-      world.reportViolation(Invariant.I42, "the value of " + load + " needs no confirmation");
+      world.reportViolation(Invariant.I42, "the value of " + load + " skipped its confirmation");
     }
   }
 
