@@ -306,6 +306,7 @@ public sealed interface CacheEvent {
 
   /**
    * An invalidation failed when {@link CacheBuilder#maxQueuedInvalidations} were already queued.
+   *
    * @param key the Redis key of the value or tag
    * @param cleared true if a clear was queued instead; false if other processes may serve old data
    */

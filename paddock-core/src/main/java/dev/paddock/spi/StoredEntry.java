@@ -118,6 +118,7 @@ public final class StoredEntry {
   /**
    * Returns a copy that is valid only while its {@linkplain MarkerStore markers} have these
    * versions.
+   *
    * @param versions see {@link #markerVersions()}
    * @return the copy, which shares the payload
    * @throws IllegalArgumentException unless there is one version for the cache and one for each tag

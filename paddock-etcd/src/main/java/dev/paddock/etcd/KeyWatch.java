@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a key for deletion. A broken watch is recreated on the currently preferred etcd member.
+ *
  * <p>jetcd calls listeners under its own lock, so events are handled on the executor.
  */
 final class KeyWatch {

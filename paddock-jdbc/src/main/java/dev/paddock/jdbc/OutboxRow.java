@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One row of the outbox table. Its state is one of the constants below, or {@linkplain #stateOf
  * identifies} the {@link Generation} of the server that the row was delivered to.
+ *
  * @param replacement if not null, the committing thread passes this payload to the custom handler
  *     instead of sending the row; it is not stored in the table
  */

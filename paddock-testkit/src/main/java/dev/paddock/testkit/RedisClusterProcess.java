@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * takes over a few seconds later. The server binary is chosen as for {@link RedisServerProcess} and
  * must be version 6.2 or later.
  *
- * <p>This class is thread-safe. Methods that wait time out after two minutes. {@link
- * #close()} stops all nodes, and any that are still running when the JVM exits are killed.
+ * <p>This class is thread-safe. Methods that wait time out after two minutes. {@link #close()}
+ * stops all nodes, and any that are still running when the JVM exits are killed.
  *
  * @since 0.1.0
  */

@@ -231,6 +231,7 @@ final class CacheScanner {
 
   /**
    * The values that {@link #delete} would remove.
+   *
    * @param withColons the values whose cache key contains a colon. They may belong to another
    *     cache: {@code shop:posts:1} could be in the cache "shop", or in "posts" with the prefix
    *     "shop:".

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The extra results of a cold-start experiment. The components are JSON properties.
+ *
  * @param loadsPerSecond the average rate from the start of the first load to the end of the last
  * @param throughputPercent that rate, as a percentage of the rate that the load limit allows
  * @param leastSharePercent measures fairness between processes; see {@link #leastShare}

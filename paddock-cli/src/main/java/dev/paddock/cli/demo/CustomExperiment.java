@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A user-defined experiment that combines any read strategy with one fault.
+ *
  * <p>All caching strategies are judged by the same rules: one load plus any that the fault makes
  * necessary, an answer for every surviving caller, and no invalidated values. Some hand-written
  * recipes fail because they were not designed to guarantee all of this.

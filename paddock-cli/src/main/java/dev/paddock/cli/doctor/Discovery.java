@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds and connects to the servers behind an address, and checks the topology.
+ *
  * <p>It warns about a replica or seed node that is down, fewer than three Sentinels, and a cluster
  * master without a replica. It reports faults for more serious problems, such as an unreachable
  * primary or Sentinel, a cluster node without an address, or Sentinels that disagree.

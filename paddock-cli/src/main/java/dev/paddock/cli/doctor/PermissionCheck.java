@@ -21,6 +21,7 @@ import java.util.UUID;
 /**
  * Finds the ACL rules that a user lacks on one server. A missing rule is a fault if it is required,
  * and a warning if it is optional.
+ *
  * <p>Commands and keys are probed one by one, because a script's error does not say what was
  * denied, and ACL DRYRUN needs admin permissions. Redis checks the ACL before arguments, slots and
  * roles, so a probe works on any node, and can use invalid arguments to avoid changing data.

@@ -15,6 +15,7 @@ record OutboxReport(long seed, String database, long updates, List<Round> rounds
 
   /**
    * The result of one fault. Stale keys are counted five seconds after Redis has recovered.
+   *
    * @param cleanAfterMillis the time from recovery until the outbox cache was first seen without
    *     stale keys, or null if that took more than five seconds
    */

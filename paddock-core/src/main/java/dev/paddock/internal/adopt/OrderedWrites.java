@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends and replays the writes of one adopted cache. {@link UnconfirmedWrites} holds their state.
+ *
  * <p>An eviction is usually one command. It takes two steps if it cannot be sent immediately, is a
  * replay, comes from the key's own loader, or goes through a custom cache writer. Step one revokes
  * the lease, so that earlier loads can no longer store a value. Later writes do not wait for this

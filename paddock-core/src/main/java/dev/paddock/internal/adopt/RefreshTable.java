@@ -73,6 +73,7 @@ final class RefreshTable {
   /**
    * Returns a key's state, creating it if needed. Each key hashes to a set of four slots. If they
    * are all taken, a new key replaces the key with the lowest {@link #retentionRank}.
+   *
    * @param firstCheckNanos the delay before a new key's first refresh check
    */
   KeyState getOrCreate(byte[] key, long nowNanos, long firstCheckNanos) {

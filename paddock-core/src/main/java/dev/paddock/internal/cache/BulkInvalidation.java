@@ -28,6 +28,7 @@ final class BulkInvalidation {
 
   /**
    * Prepares the invalidation of distinct keys.
+   *
    * @param invalidateKey invalidates one key, and completes on the executor
    */
   BulkInvalidation(

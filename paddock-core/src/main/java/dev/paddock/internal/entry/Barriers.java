@@ -131,6 +131,7 @@ public final class Barriers {
 
   /**
    * Creates an empty cache of invalidation timestamps.
+   *
    * @param lifeMillis how long the cache's values are kept by default
    */
   public Barriers(

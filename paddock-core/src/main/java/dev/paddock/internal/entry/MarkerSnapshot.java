@@ -118,6 +118,7 @@ public final class MarkerSnapshot {
   /**
    * Adds the {@link MarkerVersions} to a put's entry, and dates it after all earlier invalidations.
    * If a tag or the cache was invalidated after the put was called, marks the entry as invalid.
+   *
    * @param raises the {@link Barriers#invalidationCount()} when the put was called
    */
   StoredEntry addVersionsToPut(StoredEntry entry, long callNanos, long raises) {

@@ -50,6 +50,7 @@ final class LoadAttempt<K, V> {
 
   /**
    * The information from the lease request that a load starts with.
+   *
    * @param replaced the old value that came with the grant, if any
    * @param markers the tags' versions when the lease was granted; null if the cache uses none
    */

@@ -125,6 +125,7 @@ public final class RecentUnstoredLoads {
 
   /**
    * Records that a load in this or another process has stored nothing.
+   *
    * @param again whether an earlier load of the key is known to have stored nothing too
    * @param fromStore whether the store reported the load, in which case this process may already
    *     have recorded it

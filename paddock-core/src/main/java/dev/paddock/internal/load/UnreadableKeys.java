@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets callers load without waiting if a key's values repeatedly fail to deserialize.
+ *
  * <p>An unreadable value may just predate a deployment, so callers share the first load that
  * replaces it. If the key is still unreadable soon afterwards, waiting is useless, so each caller
  * runs its own method. These keys need their own {@link RecentUnstoredLoads}, because a hit or a

@@ -89,6 +89,7 @@ sealed interface Request {
 
   /**
    * Times acquisitions of Paddock's Redlock and of its baselines in turn.
+   *
    * @param uris the servers, which must be the same in every request
    * @param commit whether to force the second round, in which the servers agree on a token
    */

@@ -16,6 +16,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The published results: a base run, merged with later runs of individual benchmarks.
+ *
  * @param run the base run's metadata, with the latest results of every benchmark
  * @param updates the later runs that some of those results come from
  */

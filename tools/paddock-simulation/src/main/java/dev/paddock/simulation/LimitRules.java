@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>I19: No more loads run than the limit allows, until the first Redis fault and again after
- * recovery.
+ *       recovery.
  *   <li>I44: Once an outage is noticed, no call in progress is older than five timeouts, whether it
- * is queued itself or waits for another process's queued load. No more calls are in progress than
- * arrived in the last three timeouts. The start of an outage is not checked, and with ten processes
- * and one or two permits, the run ends before it must be noticed.
+ *       is queued itself or waits for another process's queued load. No more calls are in progress
+ *       than arrived in the last three timeouts. The start of an outage is not checked, and with
+ *       ten processes and one or two permits, the run ends before it must be noticed.
  *   <li>I45: A call fails for lack of a permit only at {@code max-wait}, if the queue is full, or
- * if its process has had repeated timeouts, in at least one of 20 loads. This last reason expires
- * three timeouts after the latest timed-out load, or after ten if the process has not loaded a
- * value since.
+ *       if its process has had repeated timeouts, in at least one of 20 loads. This last reason
+ *       expires three timeouts after the latest timed-out load, or after ten if the process has not
+ *       loaded a value since.
  *   <li>I46: Once slow keys are noticed, four in five calls for healthy keys succeed if there are
- * two permits per process, and half of them if there is one. This is checked only with a queue and
- * at least four permits. With more processes than permits, healthy keys do fail.
+ *       two permits per process, and half of them if there is one. This is checked only with a
+ *       queue and at least four permits. With more processes than permits, healthy keys do fail.
  * </ul>
  *
  * <p>If several caches share the limit, I44 allows nine and five timeouts instead of five and

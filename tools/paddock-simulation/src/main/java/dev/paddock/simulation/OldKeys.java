@@ -17,6 +17,7 @@ import java.util.Map;
 /**
  * Counts the series of saves ("rounds") by {@link ExternalWriter} that leave an <i>old key</i>: one
  * whose value in Redis is still outdated 30 s later.
+ *
  * <p>{@code OldKeysTest} runs those of 80 seeds that have ordinary traffic. No pattern of saves may
  * leave more old keys with Paddock than in the control run. Summed over repeated saves and deletes
  * before a commit, Paddock may leave at most half as many. Counting only the rounds in which a

@@ -16,16 +16,16 @@ import dev.paddock.simulation.TrafficCall.LoadStatus;
  *
  * <ul>
  *   <li>I38: A transaction that misses a key that it has evicted, or one {@linkplain DoubtTracker
- * in doubt}, runs its own method immediately.
+ *       in doubt}, runs its own method immediately.
  *   <li>I39: After its put, an evicting transaction neither reads nor leaves behind the value of a
- * load that ended earlier. The same holds if Redis reported another client's DEL when it granted
- * the transaction's lease. If any other transaction loads a key in doubt, its value replaces that
- * of each load that both began earlier and ended earlier.
+ *       load that ended earlier. The same holds if Redis reported another client's DEL when it
+ *       granted the transaction's lease. If any other transaction loads a key in doubt, its value
+ *       replaces that of each load that both began earlier and ended earlier.
  *   <li>I40: A rollback removes the value that its transaction loaded after an eviction, or as the
- * last load of a key in doubt.
+ *       last load of a key in doubt.
  *   <li>I41: No caller that has missed gets the value that a transaction loaded for a key in doubt.
- * There is one exception. The commit of an evicting transaction revokes the key's leases, which
- * also clears a value's unconfirmed mark, so waiters can then get that value.
+ *       There is one exception. The commit of an evicting transaction revokes the key's leases,
+ *       which also clears a value's unconfirmed mark, so waiters can then get that value.
  * </ul>
  */
 final class UpdateRules {

@@ -14,21 +14,21 @@
  *
  * <ul>
  *   <li>One cache key: {@code CachePlans} and {@code CacheSettings}, checked by {@code CacheCall},
- * {@code FillRules}, {@code Values} and {@code CacheFinalChecks}.
+ *       {@code FillRules}, {@code Values} and {@code CacheFinalChecks}.
  *   <li>Locks: {@code LeasePlans}, checked by {@code LeaseRules}, {@code LeaseHistory}, {@code
- * FencedRegister} and {@code LeaseFinalChecks}.
+ *       FencedRegister} and {@code LeaseFinalChecks}.
  *   <li>Several keys: {@code FleetPlans}, checked by {@code Source}, {@code ClaimHistory}, {@code
- * LoadCounter} and the subclasses of {@code FleetWorld}.
+ *       LoadCounter} and the subclasses of {@code FleetWorld}.
  *   <li>{@code traffic}: {@code TrafficWorld} and {@code TrafficShape}, checked by {@code
- * SharingRules}, {@code WaitingRules}, {@code BypassRules} and {@code HedgeRules}. {@code
- * TrafficReport} compares it with the control.
+ *       SharingRules}, {@code WaitingRules}, {@code BypassRules} and {@code HedgeRules}. {@code
+ *       TrafficReport} compares it with the control.
  *   <li>{@code deletes}: {@code SavePlans} and {@code ExternalWriter}, checked by {@code
- * ReceiptRules}, {@code HerdChecks} and {@code OldKeys}.
+ *       ReceiptRules}, {@code HerdChecks} and {@code OldKeys}.
  *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code DoubtChecks} and
- * {@code UpdateCounts}.
+ *       {@code UpdateCounts}.
  *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}.
- * {@code PermitShortages} lists the relaxed invariants, and {@code AdvisedLimitTest} has the
- * workloads for the recommended limit.
+ *       {@code PermitShortages} lists the relaxed invariants, and {@code AdvisedLimitTest} has the
+ *       workloads for the recommended limit.
  * </ul>
  *
  * <p>I1, I2 and so on are constants of {@code Invariant}. A <i>plain delete</i> is a DEL from a

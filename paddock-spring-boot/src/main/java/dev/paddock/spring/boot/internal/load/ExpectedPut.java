@@ -99,6 +99,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   /**
    * Returns the grants of the loads that this thread's write must not revoke: the loads that the
    * thread is running, and those whose transaction it is committing.
+   *
    * @param ranges the engine's keys or patterns that are being written in {@code store}
    */
   public static List<Grant> ownGrants(Object store, Collection<KeyRange> ranges) {

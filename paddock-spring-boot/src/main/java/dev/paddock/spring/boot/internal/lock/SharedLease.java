@@ -20,8 +20,10 @@ import java.util.function.Supplier;
  * A lease that its holder shares with nested calls. The last call to end releases it, because a
  * nested future or publisher can outlive the holder's own call. Unlocking a ShedLock or registry
  * lock can therefore return without releasing the lease. Thread-safe.
+ *
  * <p>Making the outer call wait would deadlock nested work that depends on the outer call's return.
  * Giving a nested call its own lease would deadlock an outer call that waits for the nested result.
+ *
  * <p>Asynchronous nested calls can run concurrently with each other and with the outer call. A call
  * is nested only if it finds the lease on its thread or in its Reactor context, so unrelated
  * threads never share a lock. {@link LeaseLock} itself is not reentrant, because its callers can

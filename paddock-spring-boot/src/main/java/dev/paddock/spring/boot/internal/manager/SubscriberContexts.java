@@ -22,6 +22,7 @@ import reactor.util.context.ContextView;
  * loads on subscription, in its subscriber's Reactor context. For a {@code sync} operation, Spring
  * would subscribe during the call, with an empty context. A method that reads its user or tenant
  * from the context would then cache a wrong result.
+ *
  * <p>Only the load is delayed. The key and condition are evaluated during the call, on the caller's
  * thread, because they may read its thread-locals.
  */

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Records evictions and updates in the change log in Redis, and checks values against it. A value
  * is outdated, and is not stored, if its key or cache has changed since the value could have been
  * read.
+ *
  * <p>The log holds the last 16,384 changes, and nothing from before a restart, failover or {@code
  * FLUSHALL}. A value that is older than the log counts as outdated, as does every value while Redis
  * is down. An eviction without an outbox row is logged in the background, so a put that closely

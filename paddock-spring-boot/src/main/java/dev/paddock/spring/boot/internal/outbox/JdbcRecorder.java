@@ -27,6 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
  * creates the {@linkplain ChangeTracker checks} that keep outdated values out of the cache.
+ *
  * <p>The checks assume that a loaded value is as old as its database snapshot or JPA session, and
  * that the value of a put is as old as its call, transaction or session, whichever began first.
  */

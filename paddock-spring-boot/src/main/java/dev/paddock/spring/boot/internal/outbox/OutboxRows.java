@@ -28,6 +28,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The outbox rows of one transaction, which are delivered right after its commit.
+ *
  * <p>A rollback, a failed commit or a rollback to a savepoint evicts the values that the
  * transaction has cached since it began to evict, clear or put. Other callers can see those values
  * until then. After a rollback to a savepoint, recorded evictions are still delivered, and a

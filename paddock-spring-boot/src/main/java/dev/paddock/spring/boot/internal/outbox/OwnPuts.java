@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * not evicted since. When it delivers its own evictions, it skips those values, because they are
  * newer. A relay's delivery or a custom writer's clear still removes them. Loaded values are never
  * skipped, because they may have been read before the database changed.
+ *
  * <p>The values are skipped instead of being put again, because a second put could overwrite a
  * later write. Only Paddock's own manager puts them again, because it cannot compare stored bytes.
  * The digests stay out of the outbox table, because older versions must be able to read every row.

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Gives the outbox relay a spare connection while the application's connection does not answer,
  * because other instances may still be reading from Redis. At all other times the relay uses the
  * application's connection, which is sure to reach the server that the application reads.
+ *
  * <p>Lettuce stays connected to a frozen primary, and waits up to 30 seconds between reconnects, so
  * the relay switches after one to two seconds. The server's identity is read on the connection that
  * delivers a row, so a delivery to an old primary is noticed and repeated. Cluster clients and

@@ -38,6 +38,7 @@ final class TransactionStart {
   /**
    * Returns the earliest start of the transactions and JPA sessions in which this thread can read,
    * as a {@link System#nanoTime}, or null if there are none.
+   *
    * @param origin when the outbox started, which stands in for an unknown start time
    * @param forLoad whether to leave out a transaction in which each query sees the latest commits
    */

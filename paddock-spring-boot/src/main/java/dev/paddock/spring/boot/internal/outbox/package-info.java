@@ -7,11 +7,11 @@
  *
  * <ul>
  *   <li>{@code AdoptedOutbox} decorates the writes of adopted caches, and {@code OutboxCall} tracks
- * one call of an annotated method.
+ *       one call of an annotated method.
  *   <li>{@code JdbcRecorder} inserts rows, and {@code TransactionStart} records when a transaction
- * began.
+ *       began.
  *   <li>{@code Outboxes} and {@code Relays} run a relay for each table, and {@code SpareDelivery}
- * bypasses a stuck connection.
+ *       bypasses a stuck connection.
  * </ul>
  */
 @NullMarked

@@ -34,6 +34,7 @@ public class PropertyWording extends Wording {
 
   /**
    * Creates the wording of a cache's messages.
+   *
    * @param cache supplies the cache's name in {@code paddock.caches}, or "" if only defaults apply
    */
   public PropertyWording(Supplier<String> cache, PaddockProperties properties) {

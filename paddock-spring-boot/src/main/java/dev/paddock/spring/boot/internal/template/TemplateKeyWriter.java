@@ -25,6 +25,7 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /**
  * Writes and deletes one key of a template, with the same calls as hand-written code.
+ *
  * @param serializedKey serializes the key on demand, because only {@link #deleteMatching} needs it
  * @param leaseRevoker revokes the key's leases; null without an engine, as when Paddock is off
  */

@@ -23,10 +23,12 @@ import org.springframework.data.redis.connection.RedisConnection;
 
 /**
  * Revokes the leases of the keys that a template writes, so running loads cannot store old values.
+ *
  * <p>A write in a pipeline or MULTI does not wait for its revocation. Waiting would cost a round
  * trip per key, or half a timeout if the callers hold the whole pool. The revocation still comes
  * first in two cases: a plain template on Lettuce or Jedis sends it in the same pipeline, and a
  * Spring transaction sends it at the commit, before EXEC.
+ *
  * <p>The revocation runs in the background for other pipelines, and for the application's own
  * MULTI, where an extra command would change the reply of EXEC. Another process can then store a
  * value between the write and the revocation, as it could without Paddock.

@@ -16,6 +16,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The outbox deliveries that this thread's commits have started.
+ *
  * <p>Spring runs every transaction callback before it releases the database connection, so a
  * callback that waited for Redis would drain the pool in an outage. The thread waits later instead:
  * once it has released the connection, or when it is about to use Redis anyway. Paddock could also

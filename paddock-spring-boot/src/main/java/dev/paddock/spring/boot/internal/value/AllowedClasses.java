@@ -22,6 +22,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * The allowlist of classes that one cache may deserialize. Thread-safe.
+ *
  * <p>It holds the declared types, the types of their fields, subclasses of both, and classes that
  * this process has stored. Declaring a JDK type does not allow its subclasses. If no type is
  * declared, or one as general as {@code Object}, the application's data classes are allowed too.

@@ -103,6 +103,7 @@ public class FactoryDeleter extends KeyDeleter {
 
   /**
    * Lists keys by SCAN, or by KEYS if the batch size is 0.
+   *
    * <p>Spring's cursor closes its connection when the cursor is closed or Redis refuses the SCAN. A
    * pooled Jedis that is closed twice reconnects without AUTH and SELECT. This method therefore
    * leaves the cursor open, and on Jedis first checks that Redis accepts a SCAN.
