@@ -43,14 +43,14 @@ public final class CacheAsideBuilder<V> {
     }
   }
 
-  private final CacheBuilder<Object, Object> cache;
+  private final CacheBuilder<Object, Object> cacheBuilder;
   private final Codec<V> codec;
   private Duration maxLoadTime = Duration.ofSeconds(30);
   private @Nullable Duration maxWait;
   private @Nullable ConfirmLoads confirmLoads;
 
-  CacheAsideBuilder(CacheBuilder<Object, Object> cache, Codec<V> codec) {
-    this.cache = cache.adaptiveWaiting(true).coolDown(Duration.ZERO).jitter(0);
+  CacheAsideBuilder(CacheBuilder<Object, Object> cacheBuilder, Codec<V> codec) {
+    this.cacheBuilder = cacheBuilder.adaptiveWaiting(true).coolDown(Duration.ZERO).jitter(0);
     this.codec = codec;
   }
 
@@ -61,7 +61,7 @@ public final class CacheAsideBuilder<V> {
    * @see CacheBuilder#maxWait
    */
   public CacheAsideBuilder<V> maxWait(Duration duration) {
-    cache.maxWait(duration);
+    cacheBuilder.maxWait(duration);
     maxWait = duration;
     return this;
   }
@@ -73,7 +73,7 @@ public final class CacheAsideBuilder<V> {
    * @see CacheBuilder#maxLoadTime
    */
   public CacheAsideBuilder<V> maxLoadTime(Duration duration) {
-    cache.maxLoadTime(duration);
+    cacheBuilder.maxLoadTime(duration);
     maxLoadTime = duration;
     return this;
   }
@@ -88,7 +88,7 @@ public final class CacheAsideBuilder<V> {
    * @param beta 0 (off) to 10; 1 suits most caches, and higher values refresh earlier
    */
   public CacheAsideBuilder<V> earlyRefresh(double beta) {
-    cache.earlyRefresh(beta);
+    cacheBuilder.earlyRefresh(beta);
     return this;
   }
 
@@ -98,7 +98,7 @@ public final class CacheAsideBuilder<V> {
    * @param part above 0 and at most 1 (off), for example 0.8
    */
   public CacheAsideBuilder<V> earlyRefreshAt(double part) {
-    cache.earlyRefreshAt(part);
+    cacheBuilder.earlyRefreshAt(part);
     return this;
   }
 
@@ -123,7 +123,7 @@ public final class CacheAsideBuilder<V> {
 
   /** Like {@link #loadLimit(String, int)}, for a limit that several caches share. */
   public CacheAsideBuilder<V> loadLimit(LoadLimit limit) {
-    cache.loadLimit(limit);
+    cacheBuilder.loadLimit(limit);
     return this;
   }
 
@@ -135,12 +135,14 @@ public final class CacheAsideBuilder<V> {
    */
   public CacheAside<String, V> build() {
     if (maxWait == null) {
-      cache.maxWait(maxLoadTime);
+      cacheBuilder.maxWait(maxLoadTime);
     }
     return StoreCacheAside.of(
         new AsideWording()
             .build(
-                () -> RawValues.build(cache, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),
+                () ->
+                    RawValues.build(
+                        cacheBuilder, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),
         codec,
         maxWait != null);
   }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class CacheBuilder<K, V> {
   private final String name;
   private final Codec<V> codec;
-  private final Opener<K, V> open;
+  private final Opener<K, V> opener;
   private @Nullable KeyFormat<? super K> keyFormat;
   private @Nullable Loader<K, V> loader;
   private @Nullable Otherwise<K, V> otherwise;
@@ -90,10 +90,10 @@ public final class CacheBuilder<K, V> {
     Cache<K, V> apply(CacheConfiguration<K, V> configuration, boolean requiresCopies);
   }
 
-  CacheBuilder(String name, Codec<V> codec, Opener<K, V> open) {
+  CacheBuilder(String name, Codec<V> codec, Opener<K, V> opener) {
     this.name = name;
     this.codec = codec;
-    this.open = open;
+    this.opener = opener;
   }
 
   static <T> T setOnce(String option, @Nullable T before, T value) {
@@ -114,7 +114,7 @@ public final class CacheBuilder<K, V> {
 
   /** Like {@link #loader(KeyLoader)}, with a loader that also receives a {@link LoadContext}. */
   public <K1 extends K> CacheBuilder<K1, V> loader(Loader<K1, V> function) {
-    CacheBuilder<K1, V> narrowed = narrowed();
+    CacheBuilder<K1, V> narrowed = narrowKeyType();
     narrowed.loader = setOnce("loader", narrowed.loader, requireNonNull(function, "function"));
     return narrowed;
   }
@@ -132,7 +132,7 @@ public final class CacheBuilder<K, V> {
    * @param function reads up to {@link #maxBulkSize} keys from the source
    */
   public <K1 extends K> CacheBuilder<K1, V> bulkLoader(BulkLoader<K1, V> function) {
-    CacheBuilder<K1, V> narrowed = narrowed();
+    CacheBuilder<K1, V> narrowed = narrowKeyType();
     narrowed.bulkLoader =
         setOnce("bulkLoader", narrowed.bulkLoader, requireNonNull(function, "function"));
     return narrowed;
@@ -146,13 +146,13 @@ public final class CacheBuilder<K, V> {
    *     queued.
    */
   public CacheBuilder<K, V> bulkWindow(Duration duration) {
-    bulkWindow = setOnce("bulkWindow", bulkWindow, Limits.bulkWindow(duration));
+    bulkWindow = setOnce("bulkWindow", bulkWindow, Limits.checkBulkWindow(duration));
     return this;
   }
 
   /** Sets how keys are converted to bytes. The default is {@link KeyFormats#standard()}. */
   public <K1 extends K> CacheBuilder<K1, V> keyFormat(KeyFormat<? super K1> format) {
-    CacheBuilder<K1, V> narrowed = narrowed();
+    CacheBuilder<K1, V> narrowed = narrowKeyType();
     narrowed.keyFormat =
         CacheBuilder.<KeyFormat<? super K1>>setOnce(
             "keyFormat", narrowed.keyFormat, requireNonNull(format, "format"));
@@ -164,7 +164,7 @@ public final class CacheBuilder<K, V> {
    * load. The default is {@link Otherwise#fail()}.
    */
   public <K1 extends K> CacheBuilder<K1, V> otherwise(Otherwise<K1, V> choice) {
-    CacheBuilder<K1, V> narrowed = narrowed();
+    CacheBuilder<K1, V> narrowed = narrowKeyType();
     narrowed.otherwise = setOnce("otherwise", narrowed.otherwise, requireNonNull(choice, "choice"));
     return narrowed;
   }
@@ -309,7 +309,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    */
   public CacheBuilder<K, V> maxWait(Duration duration) {
-    maxWait = setOnce("maxWait", maxWait, Limits.maxWait(duration));
+    maxWait = setOnce("maxWait", maxWait, Limits.checkMaxWait(duration));
     return this;
   }
 
@@ -641,7 +641,7 @@ public final class CacheBuilder<K, V> {
    */
   public <K1 extends K> CacheBuilder<K1, V> nearMaxWeight(
       long weight, NearWeigher<? super K1, ? super V> weigher) {
-    CacheBuilder<K1, V> narrowed = narrowed();
+    CacheBuilder<K1, V> narrowed = narrowKeyType();
     narrowed.nearMaxWeight =
         setOnce(
             "nearMaxWeight",
@@ -862,14 +862,14 @@ public final class CacheBuilder<K, V> {
               + earlyRefreshAt
               + " exclude each other: choose one");
     }
-    checkNear();
+    checkNearCacheAndTags();
     checkLoaders();
     Duration negative = negativeTimeToLive;
     if (negative == null) {
       negative = min(Duration.ofSeconds(30), ttl);
     }
     Cache<K, V> cache =
-        open.apply(
+        opener.apply(
             new CacheConfiguration<>(
                 name,
                 codec,
@@ -927,7 +927,7 @@ public final class CacheBuilder<K, V> {
     return narrowed;
   }
 
-  private void checkNear() {
+  private void checkNearCacheAndTags() {
     boolean near = nearMaxEntries != null || nearMaxWeight != null;
     if (nearMaxEntries != null && nearMaxWeight != null) {
       throw new IllegalStateException(
@@ -994,7 +994,7 @@ public final class CacheBuilder<K, V> {
 
   /** Narrows the key type. This is safe, because the options set so far accept every K. */
   @SuppressWarnings("unchecked")
-  private <K1 extends K> CacheBuilder<K1, V> narrowed() {
+  private <K1 extends K> CacheBuilder<K1, V> narrowKeyType() {
     return (CacheBuilder<K1, V>) this;
   }
 

@@ -68,7 +68,7 @@ public final class CallOptions<K, V> {
    */
   public CallOptions<K, V> maxWait(Duration duration) {
     return new CallOptions<>(
-        Limits.maxWait(duration),
+        Limits.checkMaxWait(duration),
         otherwise,
         staleAllowed,
         timeToLive,

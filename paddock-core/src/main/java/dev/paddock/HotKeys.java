@@ -31,7 +31,7 @@ import java.util.function.ToLongFunction;
  */
 public final class HotKeys implements PaddockListener {
   private static final int DEFAULT_MAX_KEYS = 10_000;
-  private static final long EVENT_SCORE = 1_024;
+  private static final long SCORE_PER_EVENT = 1_024;
 
   private record Id(String cache, String key) {}
 
@@ -106,7 +106,7 @@ public final class HotKeys implements PaddockListener {
 
   private Counts countsFor(CacheEvent event) {
     Counts stats = counts.computeIfAbsent(new Id(event.cache(), event.key()), id -> new Counts());
-    stats.score.addAndGet(EVENT_SCORE);
+    stats.score.addAndGet(SCORE_PER_EVENT);
     if (counts.size() > maxKeys && evicting.compareAndSet(false, true)) {
       try {
         evictColdest();

@@ -282,7 +282,7 @@ public final class LeaseLock implements AutoCloseable {
     private @Nullable Environment environment;
     private @Nullable Duration connectTimeout;
     private @Nullable Duration commandTimeout;
-    private @Nullable Boolean withoutStore;
+    private @Nullable Boolean startWithoutStore;
     private @Nullable String holder;
     private @Nullable Long tokenBase;
     private final List<LeaseListener> listeners = new ArrayList<>();
@@ -383,7 +383,7 @@ public final class LeaseLock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder startWithoutStore(boolean enabled) {
-      withoutStore = setOnce("startWithoutStore", withoutStore, enabled);
+      startWithoutStore = setOnce("startWithoutStore", startWithoutStore, enabled);
       return this;
     }
 
@@ -451,7 +451,7 @@ public final class LeaseLock implements AutoCloseable {
                 new LeaseIdentity(
                     holder == null ? LeaseIdentity.hostAndPid() : holder,
                     tokenBase == null ? 0 : tokenBase),
-                Boolean.TRUE.equals(withoutStore)));
+                Boolean.TRUE.equals(startWithoutStore)));
       } catch (RuntimeException e) {
         env.close();
         throw e;

@@ -63,7 +63,7 @@ public record LoadLimit(String name, int permits, Duration leaseTime) {
    * Without permits it just runs the task.
    */
   public static Executor currentScope() {
-    return LoadStack.currentScope();
+    return LoadStack.capturePermits();
   }
 
   /**

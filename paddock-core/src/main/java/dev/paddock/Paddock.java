@@ -226,8 +226,8 @@ public final class Paddock implements AutoCloseable {
     private @Nullable Environment environment;
     private @Nullable Duration connectTimeout;
     private @Nullable Duration commandTimeout;
-    private @Nullable Boolean shutdownHook;
-    private @Nullable Boolean withoutStore;
+    private @Nullable Boolean closeOnShutdown;
+    private @Nullable Boolean startWithoutStore;
     private @Nullable Integer maxConcurrentLoads;
     private @Nullable Integer maxQueuedLoads;
     private final List<PaddockListener> listeners = new ArrayList<>();
@@ -336,7 +336,7 @@ public final class Paddock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder closeOnShutdown(boolean enabled) {
-      shutdownHook = setOnce("closeOnShutdown", shutdownHook, enabled);
+      closeOnShutdown = setOnce("closeOnShutdown", closeOnShutdown, enabled);
       return this;
     }
 
@@ -353,7 +353,7 @@ public final class Paddock implements AutoCloseable {
      * @since 0.1.0
      */
     public Builder startWithoutStore(boolean enabled) {
-      withoutStore = setOnce("startWithoutStore", withoutStore, enabled);
+      startWithoutStore = setOnce("startWithoutStore", startWithoutStore, enabled);
       return this;
     }
 
@@ -415,7 +415,7 @@ public final class Paddock implements AutoCloseable {
       FillStore opened;
       try {
         opened =
-            withoutStore != null && withoutStore
+            startWithoutStore != null && startWithoutStore
                 ? DeferredStore.open(factory, surroundings, options)
                 : Wording.current().open(() -> factory.open(surroundings, options));
       } catch (RuntimeException e) {
@@ -430,7 +430,7 @@ public final class Paddock implements AutoCloseable {
               maxConcurrentLoads == null ? Integer.MAX_VALUE : maxConcurrentLoads,
               maxQueuedLoads == null ? 10_000 : maxQueuedLoads,
               List.copyOf(listeners));
-      if (shutdownHook == null || shutdownHook) {
+      if (closeOnShutdown == null || closeOnShutdown) {
         engine.closeOnShutdown();
       }
       if (environment == null) {

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * ones wait and are notified of the first one's value.
  */
 final class WarmUpStore implements FillStore {
-  private static final long EPOCH = 1;
+  private static final long LEASE_EPOCH = 1;
 
   private final Environment environment;
-  private volatile @Nullable StoredEntry filled;
+  private volatile @Nullable StoredEntry storedEntry;
 
   WarmUpStore(Environment environment) {
     this.environment = environment;
@@ -50,19 +50,19 @@ final class WarmUpStore implements FillStore {
 
   @Override
   public CompletionStage<AcquireReply> acquire(AcquireRequest request) {
-    Status status = filled == null ? Status.GRANTED : Status.WAIT;
-    return reply(new AcquireReply(status, EPOCH, 1, request.leaseMillis(), null, false));
+    Status status = storedEntry == null ? Status.GRANTED : Status.WAIT;
+    return reply(new AcquireReply(status, LEASE_EPOCH, 1, request.leaseMillis(), null, false));
   }
 
   @Override
   public CompletionStage<FillOutcome> fill(FillRequest request) {
-    filled = request.entry();
+    storedEntry = request.entry();
     return reply(FillOutcome.STORED);
   }
 
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
-    environment.executor().execute(() -> onHint.accept(filled));
+    environment.executor().execute(() -> onHint.accept(storedEntry));
     return new HintSubscription() {
       @Override
       public CompletionStage<Boolean> ready() {

@@ -50,7 +50,7 @@ final class LimitsTest {
   @Test
   void tag_withAnUnpairedSurrogate_isRefused_asATag_andNotRepeated() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Limits.tag("author:\uD800"))
+        .isThrownBy(() -> Limits.checkTag("author:\uD800"))
         .withMessageContaining("tag of 8 characters")
         .withMessageContaining("surrogate")
         .withMessageNotContaining("author");

@@ -24,7 +24,7 @@ public final class Deadlines {
   /** The number of queues, which must be a power of two. */
   private static final int QUEUE_COUNT = 16;
 
-  private static final int MAX_EXTRA_TIMEOUTS = 60;
+  private static final int MAX_EXTENSION_IN_TIMEOUTS = 60;
 
   /** A timer that is late by more than this means that the JVM was paused or starved of CPU. */
   private static final long JVM_PAUSE_THRESHOLD_NANOS = 50_000_000;
@@ -57,7 +57,7 @@ public final class Deadlines {
     protected abstract void onExpired();
 
     /** Returns how long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
-    protected long silentNanos() {
+    protected long nanosSinceProgress() {
       return Long.MAX_VALUE;
     }
 
@@ -93,8 +93,8 @@ public final class Deadlines {
     private final ShortLock lock = new ShortLock();
     private final ArrayDeque<Deadline> waiting = new ArrayDeque<>();
     private final List<Deadline> extended = new ArrayList<>();
-    private long recheckNanos;
-    private long graceEndNanos = env.nanoTime();
+    private long recheckAtNanos;
+    private long pauseGraceEndNanos = env.nanoTime();
     private boolean timerScheduled;
 
     void add(Deadline deadline) {
@@ -123,10 +123,10 @@ public final class Deadlines {
     private void schedule(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;
-      env.schedule(() -> tick(planned), delay);
+      env.schedule(() -> checkDeadlines(planned), delay);
     }
 
-    private void tick(long plannedNanos) {
+    private void checkDeadlines(long plannedNanos) {
       List<Deadline> due = new ArrayList<>();
       long now = env.nanoTime();
       long next = Long.MAX_VALUE;
@@ -134,23 +134,23 @@ public final class Deadlines {
       try {
         if (now - plannedNanos > JVM_PAUSE_THRESHOLD_NANOS) {
           long grace = Math.min(now - plannedNanos, timeoutNanos);
-          graceEndNanos = now + Math.max(grace, graceEndNanos - now);
+          pauseGraceEndNanos = now + Math.max(grace, pauseGraceEndNanos - now);
         }
-        if (!extended.isEmpty() && now - recheckNanos >= 0) {
+        if (!extended.isEmpty() && now - recheckAtNanos >= 0) {
           List<Deadline> again = new ArrayList<>(extended);
           extended.clear();
-          again.forEach(deadline -> extendOrCollect(deadline, now, due));
+          again.forEach(deadline -> extendOrAddToDue(deadline, now, due));
         }
         for (Deadline head = waiting.peek(); head != null; head = waiting.peek()) {
           if (!head.isDone() && head.dueNanos - now > 0) {
             next = head.dueNanos - now;
             break;
           }
-          extendOrCollect(head, now, due);
+          extendOrAddToDue(head, now, due);
           waiting.poll();
         }
         if (!extended.isEmpty()) {
-          next = Math.min(next, recheckNanos - now);
+          next = Math.min(next, recheckAtNanos - now);
         }
         timerScheduled = next != Long.MAX_VALUE;
       } finally {
@@ -162,17 +162,17 @@ public final class Deadlines {
       due.forEach(Deadline::expire);
     }
 
-    private void extendOrCollect(Deadline deadline, long now, List<Deadline> due) {
+    private void extendOrAddToDue(Deadline deadline, long now, List<Deadline> due) {
       if (deadline.isDone()) {
         return;
       }
-      long left = Math.max(timeoutNanos - deadline.silentNanos(), graceEndNanos - now);
-      if (left <= 0 || (now - deadline.dueNanos) / timeoutNanos >= MAX_EXTRA_TIMEOUTS) {
+      long left = Math.max(timeoutNanos - deadline.nanosSinceProgress(), pauseGraceEndNanos - now);
+      if (left <= 0 || (now - deadline.dueNanos) / timeoutNanos >= MAX_EXTENSION_IN_TIMEOUTS) {
         due.add(deadline);
         return;
       }
-      if (extended.isEmpty() || left < recheckNanos - now) {
-        recheckNanos = now + left;
+      if (extended.isEmpty() || left < recheckAtNanos - now) {
+        recheckAtNanos = now + left;
       }
       extended.add(deadline);
     }

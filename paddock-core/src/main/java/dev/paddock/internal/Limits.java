@@ -45,7 +45,7 @@ public final class Limits {
     return checkBetween(value, option, Duration.ZERO, TEN_YEARS);
   }
 
-  public static Duration maxWait(Duration value) {
+  public static Duration checkMaxWait(Duration value) {
     return checkBetween(value, "maxWait", Duration.ZERO, ONE_DAY);
   }
 
@@ -75,7 +75,7 @@ public final class Limits {
     return checkBetween(value, option, Duration.ZERO, Duration.ofHours(1));
   }
 
-  public static Duration bulkWindow(Duration value) {
+  public static Duration checkBulkWindow(Duration value) {
     return checkBetween(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
   }
 
@@ -90,7 +90,7 @@ public final class Limits {
     }
   }
 
-  public static String tag(String tag) {
+  public static String checkTag(String tag) {
     int bytes = utf8("a tag", requireNonNull(tag, "tag")).length;
     if (bytes < 1 || bytes > MAX_TAG_BYTES) {
       throw new IllegalArgumentException(
@@ -107,7 +107,7 @@ public final class Limits {
   public static List<String> mergeTags(List<String> before, String... more) {
     Set<String> all = new LinkedHashSet<>(before);
     for (String tag : more) {
-      all.add(tag(tag));
+      all.add(checkTag(tag));
     }
     if (all.size() > MAX_TAGS) {
       throw new IllegalArgumentException(

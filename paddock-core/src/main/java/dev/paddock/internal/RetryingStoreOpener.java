@@ -21,27 +21,27 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens a store or its wrapper, retrying in the background until that succeeds. Thread-safe. */
 public final class RetryingStoreOpener<S> {
-  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private final Environment env;
-  private final Supplier<S> open;
-  private final Consumer<S> discard;
+  private final Supplier<S> openStore;
+  private final Consumer<S> closeUnusedStore;
   private final ShortLock lock = new ShortLock();
   private final AtomicReference<@Nullable Runnable> deferredAttempt = new AtomicReference<>();
-  private volatile @Nullable S opened;
-  private volatile @Nullable RuntimeException failure;
+  private volatile @Nullable S openedStore;
+  private volatile @Nullable RuntimeException lastFailure;
   private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
   private boolean closed; // guarded by lock
 
-  public RetryingStoreOpener(Environment env, Supplier<S> open, Consumer<S> discard) {
+  public RetryingStoreOpener(Environment env, Supplier<S> openStore, Consumer<S> closeUnusedStore) {
     this.env = env;
-    this.open = open;
-    this.discard = discard;
+    this.openStore = openStore;
+    this.closeUnusedStore = closeUnusedStore;
   }
 
   public void openNow() {
-    opened = open.get();
+    openedStore = openStore.get();
   }
 
   /**
@@ -67,7 +67,7 @@ public final class RetryingStoreOpener<S> {
     deferredAttempt.set(
         () -> {
           try {
-            publish(open.get());
+            publish(openStore.get());
           } catch (StoreException e) {
             onFirstFailure(e, outageText);
           } catch (RuntimeException | Error e) {
@@ -85,9 +85,9 @@ public final class RetryingStoreOpener<S> {
   public void openQuietly() {
     firstAttempt = new CompletableFuture<>();
     try {
-      env.executor().execute(this::tryQuietly);
+      env.executor().execute(this::tryOpenQuietly);
     } catch (RejectedExecutionException e) {
-      failure = e;
+      lastFailure = e;
       firstAttempt.complete(true);
     }
   }
@@ -102,7 +102,7 @@ public final class RetryingStoreOpener<S> {
       try {
         env.executor().execute(attempt);
       } catch (RejectedExecutionException e) {
-        failure = cannotOpen(e);
+        lastFailure = cannotOpen(e);
         firstAttempt.complete(true);
       }
     }
@@ -119,7 +119,7 @@ public final class RetryingStoreOpener<S> {
   }
 
   private void onFirstFailure(StoreException e, String outageText) {
-    failure = e;
+    lastFailure = e;
     if (!isClosed()) {
       LOGGER.log(
           System.Logger.Level.WARNING,
@@ -127,7 +127,7 @@ public final class RetryingStoreOpener<S> {
               + e.getMessage()
               + ". "
               + outageText);
-      scheduleRetry(this::tryOnce);
+      scheduleRetry(this::retryOpen);
     }
   }
 
@@ -137,7 +137,7 @@ public final class RetryingStoreOpener<S> {
 
   /** Schedules a retry with jitter, so that processes do not all retry at the same moment. */
   private void scheduleRetry(Runnable attempt) {
-    long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
+    long pause = RETRY_DELAY_NANOS + Math.floorMod(env.randomLong(), RETRY_DELAY_NANOS / 2);
     try {
       env.schedule(() -> submit(attempt), pause);
     } catch (RejectedExecutionException e) {
@@ -154,30 +154,30 @@ public final class RetryingStoreOpener<S> {
     }
   }
 
-  private void tryOnce() {
+  private void retryOpen() {
     if (isClosed()) {
       return;
     }
     S store;
     try {
-      store = open.get();
+      store = openStore.get();
     } catch (StoreException e) {
-      String before = String.valueOf(requireNonNull(failure).getMessage());
-      failure = e;
+      String before = String.valueOf(requireNonNull(lastFailure).getMessage());
+      lastFailure = e;
       if (!before.equals(e.getMessage())) {
         LOGGER.log(
             System.Logger.Level.WARNING, "the store is still unavailable: " + e.getMessage());
       }
-      scheduleRetry(this::tryOnce);
+      scheduleRetry(this::retryOpen);
       return;
     } catch (PaddockException e) {
       // Stop retrying: the thread was interrupted because the executor is closing.
       LOGGER.log(System.Logger.Level.DEBUG, "gave up opening the store", e);
       return;
     } catch (RuntimeException e) {
-      failure = cannotOpen(e);
+      lastFailure = cannotOpen(e);
       LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened; retrying", e);
-      scheduleRetry(this::tryOnce);
+      scheduleRetry(this::retryOpen);
       return;
     }
     if (publish(store)) {
@@ -185,14 +185,14 @@ public final class RetryingStoreOpener<S> {
     }
   }
 
-  private void tryQuietly() {
+  private void tryOpenQuietly() {
     try {
       if (!isClosed()) {
-        publish(open.get());
+        publish(openStore.get());
       }
     } catch (RuntimeException e) {
-      failure = e;
-      scheduleRetry(this::tryQuietly);
+      lastFailure = e;
+      scheduleRetry(this::tryOpenQuietly);
     }
     firstAttempt.complete(true);
   }
@@ -204,13 +204,13 @@ public final class RetryingStoreOpener<S> {
     try {
       late = closed;
       if (!late) {
-        opened = store;
+        openedStore = store;
       }
     } finally {
       lock.unlock();
     }
     if (late) {
-      discard.accept(store);
+      closeUnusedStore.accept(store);
     }
     return !late;
   }
@@ -225,15 +225,15 @@ public final class RetryingStoreOpener<S> {
   }
 
   public @Nullable S openedStore() {
-    return opened;
+    return openedStore;
   }
 
-  public @Nullable RuntimeException failure() {
-    return failure;
+  public @Nullable RuntimeException lastFailure() {
+    return lastFailure;
   }
 
   public StoreException notOpenException() {
-    RuntimeException last = requireNonNull(failure);
+    RuntimeException last = requireNonNull(lastFailure);
     return new StoreException(
         "the store has not been reached yet: " + last.getMessage(), last, false);
   }
@@ -243,7 +243,7 @@ public final class RetryingStoreOpener<S> {
     lock.lock();
     try {
       closed = true;
-      return opened;
+      return openedStore;
     } finally {
       lock.unlock();
     }

@@ -23,17 +23,17 @@ final class WorkerPool implements Executor {
   private static final int MAX_RESERVE_WORKERS = 256;
 
   private final ConcurrentLinkedDeque<Runnable> queue = new ConcurrentLinkedDeque<>();
-  private final AtomicBoolean starting = new AtomicBoolean();
+  private final AtomicBoolean workerStarting = new AtomicBoolean();
   private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
   private final AtomicInteger workers = new AtomicInteger();
   private final ExecutorService threads;
   private final Executor delayedExecutor;
-  private final int limit;
+  private final int maxWorkers;
 
-  WorkerPool(ExecutorService threads, Executor delayedExecutor, int limit) {
+  WorkerPool(ExecutorService threads, Executor delayedExecutor, int maxWorkers) {
     this.threads = threads;
     this.delayedExecutor = delayedExecutor;
-    this.limit = limit;
+    this.maxWorkers = maxWorkers;
   }
 
   @Override
@@ -50,14 +50,14 @@ final class WorkerPool implements Executor {
   /** Makes sure that queued tasks get a worker. Returns false if a shutdown prevents that. */
   private boolean ensureWorker() {
     try {
-      if (workers.get() >= limit) {
+      if (workers.get() >= maxWorkers) {
         watchForStall();
-      } else if (!starting.get() && starting.compareAndSet(false, true)) {
+      } else if (!workerStarting.get() && workerStarting.compareAndSet(false, true)) {
         start(false);
       }
       return true;
     } catch (RejectedExecutionException e) {
-      starting.set(false);
+      workerStarting.set(false);
       return false;
     }
   }
@@ -68,7 +68,7 @@ final class WorkerPool implements Executor {
       delayedExecutor.execute(
           () -> {
             stallCheckScheduled.set(false);
-            if (oldest.equals(queue.peek()) && workers.get() < limit + MAX_RESERVE_WORKERS) {
+            if (oldest.equals(queue.peek()) && workers.get() < maxWorkers + MAX_RESERVE_WORKERS) {
               start(true);
             }
             ensureWorker();
@@ -83,7 +83,7 @@ final class WorkerPool implements Executor {
 
   private void work(boolean reserve) {
     if (!reserve) {
-      starting.set(false);
+      workerStarting.set(false);
     }
     try {
       Runnable task;

@@ -52,7 +52,7 @@ class DeadlinesProgressTest implements Environment {
               }
 
               @Override
-              public long silentNanos() {
+              public long nanosSinceProgress() {
                 return Math.max(0, now - progressUntilMillis * MS);
               }
             });

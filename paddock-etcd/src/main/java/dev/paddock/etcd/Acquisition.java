@@ -33,7 +33,7 @@ final class Acquisition {
   private long initialTtlSeconds;
   private long token;
   private final String holder;
-  private final AtomicReference<Environment.Timer> expiryTimer = new AtomicReference<>(() -> {});
+  private final AtomicReference<Environment.Timer> removalTimer = new AtomicReference<>(() -> {});
 
   Acquisition(String holder) {
     this.holder = holder;
@@ -43,8 +43,8 @@ final class Acquisition {
     return holder;
   }
 
-  void setExpiryTimer(Environment.Timer timer) {
-    expiryTimer.getAndSet(timer).cancel();
+  void replaceRemovalTimer(Environment.Timer timer) {
+    removalTimer.getAndSet(timer).cancel();
   }
 
   /** Records the new etcd lease and enters WRITING. Returns false if already abandoned. */

@@ -251,7 +251,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   /** Schedules the removal of an acquisition from memory, for after its lease has expired. */
   private void scheduleRemoval(String owner, Acquisition own, long leaseMillis) {
     try {
-      own.setExpiryTimer(
+      own.replaceRemovalTimer(
           environment.schedule(
               () -> removeAcquisition(owner, own),
               TimeUnit.MILLISECONDS.toNanos(leaseMillis + operationTimeoutMillis)));
@@ -262,7 +262,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   private void removeAcquisition(String owner, @Nullable Acquisition own) {
     if (own != null) {
-      own.setExpiryTimer(() -> {});
+      own.replaceRemovalTimer(() -> {});
       acquisitions.remove(owner, own);
     }
   }
@@ -358,7 +358,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                           if (kept.ttlSeconds() <= 0) {
                             throw Failures.unknownLeaseId(name);
                           }
-                          if (kept.term() != response.getHeader().getRaftTerm()) {
+                          if (kept.raftTerm() != response.getHeader().getRaftTerm()) {
                             throw Failures.leaderChanged(name);
                           }
                           return new LeaseExtension(
@@ -367,7 +367,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** The reply to a keep-alive. The TTL is 0 if the server does not know the etcd lease. */
-  private record KeepAliveReply(long ttlSeconds, long term) {
+  private record KeepAliveReply(long ttlSeconds, long raftTerm) {
     static final KeepAliveReply UNKNOWN_LEASE = new KeepAliveReply(0, 0);
 
     static KeepAliveReply of(LeaseKeepAliveResponse answer) {

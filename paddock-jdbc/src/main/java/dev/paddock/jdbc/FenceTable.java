@@ -141,12 +141,12 @@ public final class FenceTable {
     }
     FenceOutcome outcome = row.write(connection, token, uniqueId, List.of(resource), List.of());
     if (!outcome.accepted() && MySqlDialect.isUsedBy(connection)) {
-      warnIfShared(connection, resource);
+      warnIfNamesCollide(connection, resource);
     }
     return outcome;
   }
 
-  private void warnIfShared(Connection connection, String resource) throws SQLException {
+  private void warnIfNamesCollide(Connection connection, String resource) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT resource FROM " + table + " WHERE resource = ? FOR UPDATE")) {

@@ -103,8 +103,8 @@ public final class FencedRow {
     private final String table;
     private final List<String> keys = new ArrayList<>();
     private final List<String> values = new ArrayList<>();
-    private String fence = "fence";
-    private String owner = "fence_owner";
+    private String tokenColumn = "fence";
+    private String ownerColumn = "fence_owner";
 
     private Builder(String table) {
       this.table = table;
@@ -142,8 +142,8 @@ public final class FencedRow {
      * @throws IllegalArgumentException if a name is not a plain SQL identifier
      */
     public Builder fence(String token, String uniqueId) {
-      fence = checkIdentifier(token, "column");
-      owner = checkIdentifier(uniqueId, "column");
+      tokenColumn = checkIdentifier(token, "column");
+      ownerColumn = checkIdentifier(uniqueId, "column");
       return this;
     }
 
@@ -157,7 +157,7 @@ public final class FencedRow {
         throw new IllegalStateException(
             "no key of " + table + " was set: call key(\"id\") with its unique columns");
       }
-      return new FencedRow(table, List.copyOf(keys), List.copyOf(values), fence, owner);
+      return new FencedRow(table, List.copyOf(keys), List.copyOf(values), tokenColumn, ownerColumn);
     }
   }
 
@@ -280,7 +280,7 @@ public final class FencedRow {
       }
       // The first read may see an old snapshot. Tokens only grow, so a rejection based on it still
       // holds. Later attempts use a locking read, which sees the current row.
-      Fence fence = fence(connection, key, attempt > 0);
+      Fence fence = readFence(connection, key, attempt > 0);
       if (fence != null) {
         if (fence.rejects(token, uniqueId)) {
           return new FenceOutcome.Rejected(token, fence.token());
@@ -329,7 +329,7 @@ public final class FencedRow {
     }
     // Read the outcome back, because update counts depend on driver settings. Use a locking read,
     // which does not start a snapshot.
-    Fence fence = fence(connection, key, true);
+    Fence fence = readFence(connection, key, true);
     if (fence == null || fence.token() < token) {
       return null;
     }
@@ -451,7 +451,7 @@ public final class FencedRow {
   }
 
   /** Reads the row's fence, or returns null if the row does not exist. */
-  private @Nullable Fence fence(Connection connection, List<?> key, boolean forUpdate)
+  private @Nullable Fence readFence(Connection connection, List<?> key, boolean forUpdate)
       throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(forUpdate ? sql.select() + " FOR UPDATE" : sql.select())) {

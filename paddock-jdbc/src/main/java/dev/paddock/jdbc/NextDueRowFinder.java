@@ -40,7 +40,7 @@ final class NextDueRowFinder {
   // These fields need no lock, because each poll happens-before the next.
   private long lastSweepNanos;
   private long lastSweepCostNanos;
-  private long pauseNanos;
+  private long sweepPauseNanos;
 
   NextDueRowFinder(OutboxStore store, Environment env) {
     this.store = store;
@@ -48,10 +48,12 @@ final class NextDueRowFinder {
     this.lastSweepNanos = env.nanoTime();
   }
 
-  List<OutboxRow> read(long nowMillis, long roundTripNanos) throws SQLException {
+  List<OutboxRow> findHeads(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
-        env.nanoTime() - lastSweepNanos >= pauseNanos ? sweep(roundTripNanos) : search(recent);
+        env.nanoTime() - lastSweepNanos >= sweepPauseNanos
+            ? sweep(roundTripNanos)
+            : searchKnownStates(recent);
     if (searchStarts.size() > heads.size() + MAX_EMPTY_STATES) {
       searchStarts.clear();
     }
@@ -62,7 +64,10 @@ final class NextDueRowFinder {
     return heads;
   }
 
-  /** Adds a row state to those that {@link #read} searches, because this relay has just used it. */
+  /**
+   * Adds a row state to those that {@link #findHeads} searches, because this relay has just used
+   * it.
+   */
   void trackState(long state, long nowMillis) {
     searchStarts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
@@ -82,14 +87,14 @@ final class NextDueRowFinder {
     // Back off only after two slow sweeps in a row, because a JVM pause can slow a single sweep.
     long confirmed = Math.min(cost, lastSweepCostNanos);
     lastSweepCostNanos = cost;
-    pauseNanos =
+    sweepPauseNanos =
         confirmed < SLOW_SWEEP_NANOS
             ? 0
             : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
     return heads;
   }
 
-  private List<OutboxRow> search(long recent) throws SQLException {
+  private List<OutboxRow> searchKnownStates(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
     for (Map.Entry<Long, Long> start : searchStarts.entrySet()) {
       // Start no later than `recent`, in case the database's clock was set back.

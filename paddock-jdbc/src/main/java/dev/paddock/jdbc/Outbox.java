@@ -82,10 +82,10 @@ public final class Outbox implements AutoCloseable {
 
   /** Creates an outbox table unless it exists; see {@link Builder#table} for valid names. */
   public static void createTable(DataSource dataSource, String table) throws SQLException {
-    new OutboxTable(requireNonNull(dataSource, "dataSource"), tableName(table), "").create();
+    new OutboxTable(requireNonNull(dataSource, "dataSource"), checkTableName(table), "").create();
   }
 
-  private static String tableName(String table) {
+  private static String checkTableName(String table) {
     if (!TABLE_NAME_PATTERN.matcher(requireNonNull(table, "table")).matches()) {
       throw new IllegalArgumentException(
           "An outbox table name must have up to 59 letters, digits, _ or $, optionally after a schema, but is \""
@@ -148,7 +148,7 @@ public final class Outbox implements AutoCloseable {
 
     /** Sets the unquoted table name, which may have a schema; {@code paddock_outbox} by default. */
     public Builder table(String table) {
-      this.table = tableName(table);
+      this.table = checkTableName(table);
       return this;
     }
 
@@ -157,13 +157,13 @@ public final class Outbox implements AutoCloseable {
      * must exceed the replication lag of Redis and the interval between its snapshots.
      */
     public Builder retention(Duration retention) {
-      this.retention = inRange("retention", retention, Duration.ofDays(30), "30 days");
+      this.retention = checkRange("retention", retention, Duration.ofDays(30), "30 days");
       return this;
     }
 
     /** Sets the pause between the relay's polls: 1 ms to 1 hour, 500 ms by default. */
     public Builder pollInterval(Duration pollInterval) {
-      this.pollInterval = inRange("pollInterval", pollInterval, Duration.ofHours(1), "1 hour");
+      this.pollInterval = checkRange("pollInterval", pollInterval, Duration.ofHours(1), "1 hour");
       return this;
     }
 
@@ -173,7 +173,7 @@ public final class Outbox implements AutoCloseable {
       return this;
     }
 
-    private static Duration inRange(String option, Duration value, Duration max, String shown) {
+    private static Duration checkRange(String option, Duration value, Duration max, String shown) {
       if (requireNonNull(value, option).compareTo(Duration.ofMillis(1)) < 0
           || value.compareTo(max) > 0) {
         throw new IllegalArgumentException(

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends committed rows to Redis. The relay later marks the confirmed rows as delivered. */
 final class OutboxDelivery {
   /** A confirmed row that does not fit in the queue stays unmarked and is delivered again. */
-  private static final int MAX_RECEIPTS = 100_000;
+  private static final int MAX_CONFIRMED_ROWS = 100_000;
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
@@ -38,13 +38,14 @@ final class OutboxDelivery {
 
   /** A delivered row's ID, and the state that the relay must record for it. */
   @SuppressWarnings("ArrayRecordComponent") // These records are never compared.
-  record Receipt(byte[] id, long state) {}
+  record ConfirmedRow(byte[] id, long state) {}
 
-  final LongAdder delivered = new LongAdder();
+  final LongAdder deliveredRows = new LongAdder();
   final LongAdder failures = new LongAdder();
 
   final DeliveryOutage outage;
-  private final BlockingQueue<Receipt> receipts = new LinkedBlockingQueue<>(MAX_RECEIPTS);
+  private final BlockingQueue<ConfirmedRow> confirmedRows =
+      new LinkedBlockingQueue<>(MAX_CONFIRMED_ROWS);
   private final Invalidator invalidator;
   private final Outbox.@Nullable CustomHandler handler;
   private final Map<Outbox.CustomHandler, CustomHandlerExecutor> handlerExecutors =
@@ -58,9 +59,9 @@ final class OutboxDelivery {
     this.outage = new DeliveryOutage(invalidator.environment());
   }
 
-  List<Receipt> takeReceipts() {
-    List<Receipt> taken = new ArrayList<>();
-    receipts.drainTo(taken);
+  List<ConfirmedRow> takeConfirmedRows() {
+    List<ConfirmedRow> taken = new ArrayList<>();
+    confirmedRows.drainTo(taken);
     return taken;
   }
 
@@ -72,7 +73,7 @@ final class OutboxDelivery {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {
       OutboxMessage message = OutboxMessage.decode(row);
-      replacement = route.replacementPayload(message.invalidation(), message.custom());
+      replacement = route.replacementPayload(message.invalidation(), message.customPayload());
     }
     return new OutboxRow(
         row.id(), row.cache(), row.payload(), row.state(), row.dueAt(), replacement);
@@ -109,8 +110,8 @@ final class OutboxDelivery {
                   (generation, error) -> {
                     if (error == null) {
                       confirmed.incrementAndGet();
-                      delivered.increment();
-                      receipts.offer(new Receipt(row.id(), nextState(row, generation)));
+                      deliveredRows.increment();
+                      confirmedRows.offer(new ConfirmedRow(row.id(), nextState(row, generation)));
                     } else {
                       failures.increment();
                       log.warn(
@@ -127,13 +128,13 @@ final class OutboxDelivery {
         ? count
         : outage.observe(
             count,
-            () -> decode(rows.get(0)).thenCompose(message -> generation(message, via, true)));
+            () -> decode(rows.get(0)).thenCompose(message -> readGeneration(message, via, true)));
   }
 
   /** Reads the {@link Generation} of a row's Redis server. The result is null if that fails. */
   CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
     return decode(row)
-        .thenCompose(message -> generation(message, handlerOf(DeliveryRoute.RELAY), true))
+        .thenCompose(message -> readGeneration(message, handlerOf(DeliveryRoute.RELAY), true))
         .<@Nullable Generation>handle(
             (generation, error) -> {
               if (error != null && !isStopped()) {
@@ -155,11 +156,11 @@ final class OutboxDelivery {
   }
 
   /** Reads the server's {@link Generation}. Unless {@code fresh} is set, it may be cached. */
-  private CompletionStage<Generation> generation(
+  private CompletionStage<Generation> readGeneration(
       OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean fresh) {
     DeliveryRoute route = via instanceof DeliveryRoute own ? own : null;
     Invalidator redis = route == null ? invalidator : route.invalidator();
-    byte[] custom = message.custom();
+    byte[] custom = message.customPayload();
     boolean allShards = custom != null && (route == null || route.spansShards(custom));
     CompletionStage<Generation> read =
         fresh || allShards
@@ -178,8 +179,8 @@ final class OutboxDelivery {
       Outbox.@Nullable CustomHandler via,
       long writer) {
     Invalidation invalidation = message.invalidation();
-    byte[] custom = message.custom();
-    CompletionStage<Generation> generation = generation(message, via, false);
+    byte[] custom = message.customPayload();
+    CompletionStage<Generation> generation = readGeneration(message, via, false);
     CompletionStage<Generation> ready =
         via instanceof DeliveryRoute route
             ? generation.thenCompose(

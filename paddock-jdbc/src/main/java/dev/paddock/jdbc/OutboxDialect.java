@@ -46,12 +46,13 @@ enum OutboxDialect {
    * Returns the table's name, on MySQL with a hint to use the primary key. MySQL would otherwise
    * scan a small table, which locks gaps and waits for other transactions.
    */
-  String byPrimaryKey(String table) {
+  String withPrimaryKeyHint(String table) {
     return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;
   }
 
   String deleteFrom(String table) {
-    return (this == MYSQL ? "DELETE " + table + " FROM " : "DELETE FROM ") + byPrimaryKey(table);
+    return (this == MYSQL ? "DELETE " + table + " FROM " : "DELETE FROM ")
+        + withPrimaryKeyHint(table);
   }
 
   /** Returns whether statements at this level see only committed rows and never abort a writer. */

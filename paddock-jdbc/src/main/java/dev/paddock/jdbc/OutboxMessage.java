@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param invalidation what to send; for a custom message, it only supplies the cache name and a key
  *     for routing
- * @param custom the argument of the custom handler, or null
+ * @param customPayload the argument of the custom handler, or null
  */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
-record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
+record OutboxMessage(Invalidation invalidation, byte @Nullable [] customPayload) {
   private static final byte VERSION = 1;
   private static final int HEADER_BYTES = 2 + 2 * Long.BYTES + 3 * Integer.BYTES;
 
   byte[] encode() {
     byte[] space = invalidation.target().space();
     byte[] subject = invalidation.subject();
-    byte[] extra = custom == null ? new byte[0] : custom;
+    byte[] extra = customPayload == null ? new byte[0] : customPayload;
     char kind =
         switch (invalidation.kind()) {
-          case KEY -> custom == null ? 'K' : 'C';
+          case KEY -> customPayload == null ? 'K' : 'C';
           case TAG -> 'T';
           case ALL -> 'A';
         };
@@ -46,7 +46,7 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
   static OutboxMessage decode(OutboxRow row) {
     ByteBuffer in = ByteBuffer.wrap(row.payload());
     if (in.remaining() < HEADER_BYTES || in.get() != VERSION) {
-      throw unreadable();
+      throw unreadableException();
     }
     byte code = in.get();
     Invalidation.Kind kind =
@@ -54,7 +54,7 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
           case 'K', 'C' -> Invalidation.Kind.KEY;
           case 'T' -> Invalidation.Kind.TAG;
           case 'A' -> Invalidation.Kind.ALL;
-          default -> throw unreadable();
+          default -> throw unreadableException();
         };
     long margin = in.getLong();
     long markerTtl = in.getLong();
@@ -67,14 +67,14 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
   private static byte[] readField(ByteBuffer in) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
-      throw unreadable();
+      throw unreadableException();
     }
     byte[] bytes = new byte[length];
     in.get(bytes);
     return bytes;
   }
 
-  private static IllegalArgumentException unreadable() {
+  private static IllegalArgumentException unreadableException() {
     return new IllegalArgumentException(
         "the payload is damaged or from a newer version of Paddock");
   }

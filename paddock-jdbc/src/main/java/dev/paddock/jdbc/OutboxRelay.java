@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * chain of executor tasks and holds no connection while it waits for Redis.
  */
 final class OutboxRelay {
-  private static final long CLAIM_MILLIS = 2_000;
+  private static final long CLAIM_TIMEOUT_MILLIS = 2_000;
   private static final long FIRST_REPEAT_MILLIS = 5_000;
   private static final long SECOND_REPEAT_MILLIS = 30_000;
 
@@ -47,7 +47,7 @@ final class OutboxRelay {
   private final Environment env;
   private final OutboxLog log;
   private final long retentionMillis;
-  private final long pollNanos;
+  private final long pollIntervalNanos;
   private final long takeoverDelayMillis;
   private final LongAdder repeatedRows = new LongAdder();
 
@@ -71,13 +71,13 @@ final class OutboxRelay {
     this.log = new OutboxLog(name, env);
     this.delivery = new OutboxDelivery(invalidator, handler, log);
     this.retentionMillis = retention.toMillis();
-    this.pollNanos = pollInterval.toNanos();
+    this.pollIntervalNanos = pollInterval.toNanos();
     this.takeoverDelayMillis = Math.max(1_000, 2 * pollInterval.toMillis());
   }
 
   void start() throws SQLException {
     long roundTripNanos = syncDatabaseClock();
-    dueRowFinder.read(nowMillis(), roundTripNanos);
+    dueRowFinder.findHeads(nowMillis(), roundTripNanos);
     countBacklog();
     schedule(0);
   }
@@ -111,7 +111,7 @@ final class OutboxRelay {
     return new OutboxState(
         known.rows(),
         Duration.ofMillis(age),
-        delivery.delivered.sum(),
+        delivery.deliveredRows.sum(),
         repeatedRows.sum(),
         delivery.failures.sum(),
         databaseAvailable);
@@ -144,7 +144,7 @@ final class OutboxRelay {
                     return;
                   }
                   databaseAvailable = error == null;
-                  schedule(error == null && more ? 0 : pollNanos);
+                  schedule(error == null && more ? 0 : pollIntervalNanos);
                   if (error != null && !closed) {
                     log.warn("cannot poll its table and will retry", OutboxLog.describe(error));
                   }
@@ -156,7 +156,7 @@ final class OutboxRelay {
     delivery.outage.probe();
     long roundTripNanos = syncDatabaseClock();
     markDelivered();
-    List<OutboxRow> first = dueRowFinder.read(nowMillis(), roundTripNanos);
+    List<OutboxRow> first = dueRowFinder.findHeads(nowMillis(), roundTripNanos);
     if (env.nanoTime() - lastCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
       countBacklog();
     }
@@ -201,7 +201,8 @@ final class OutboxRelay {
     boolean full = rows.size() == OutboxStore.BATCH_SIZE;
     // Marking the rows as claimed keeps other relays from sending them too. That only saves work,
     // because delivering a row twice is harmless.
-    if (rows.isEmpty() || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_MILLIS) == 0) {
+    if (rows.isEmpty()
+        || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_TIMEOUT_MILLIS) == 0) {
       return completedFuture(full);
     }
     if (state > OutboxRow.CLAIMED) {
@@ -225,7 +226,7 @@ final class OutboxRelay {
 
   private void markDelivered() throws SQLException {
     Map<Long, List<byte[]>> byState = new TreeMap<>();
-    for (OutboxDelivery.Receipt receipt : delivery.takeReceipts()) {
+    for (OutboxDelivery.ConfirmedRow receipt : delivery.takeConfirmedRows()) {
       byState.computeIfAbsent(receipt.state(), state -> new ArrayList<>()).add(receipt.id());
     }
     for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {

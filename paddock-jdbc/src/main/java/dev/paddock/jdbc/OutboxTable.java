@@ -27,8 +27,8 @@ final class OutboxTable implements OutboxStore {
   private final String name;
   private final OutboxDialect dialect;
   private final int isolation;
-  private final String insert;
-  private final String select;
+  private final String insertSql;
+  private final String selectPrefix;
 
   OutboxTable(DataSource dataSource, String table, String name) throws SQLException {
     this.dataSource = dataSource;
@@ -38,10 +38,10 @@ final class OutboxTable implements OutboxStore {
       this.dialect = OutboxDialect.of(connection);
       this.isolation = connection.getTransactionIsolation();
     }
-    this.insert =
+    this.insertSql =
         "INSERT INTO %s (%s, outbox_name, created_at) VALUES (?, ?, ?, ?, ?, ?, ?)"
             .formatted(table, COLUMNS);
-    this.select = "SELECT " + COLUMNS + " FROM " + table + " WHERE outbox_name = ? AND ";
+    this.selectPrefix = "SELECT " + COLUMNS + " FROM " + table + " WHERE outbox_name = ? AND ";
   }
 
   void requireTable() {
@@ -73,7 +73,7 @@ final class OutboxTable implements OutboxStore {
 
   private @Nullable SQLException probeTable() {
     try {
-      execute(select + "created_at = 0 AND 1 = 0", List.of(name), Statement::getUpdateCount);
+      execute(selectPrefix + "created_at = 0 AND 1 = 0", List.of(name), Statement::getUpdateCount);
       return null;
     } catch (SQLException e) {
       return e;
@@ -81,7 +81,7 @@ final class OutboxTable implements OutboxStore {
   }
 
   void insert(Connection connection, List<OutboxRow> rows, long createdAt) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(insert)) {
+    try (PreparedStatement statement = connection.prepareStatement(insertSql)) {
       int added = 0;
       for (OutboxRow row : rows) {
         statement.setBytes(1, row.id());
@@ -125,7 +125,7 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public List<OutboxRow> heads() throws SQLException {
-    String sql = select + "state >= ? ORDER BY outbox_name, state, due_at LIMIT 1";
+    String sql = selectPrefix + "state >= ? ORDER BY outbox_name, state, due_at LIMIT 1";
     List<OutboxRow> heads = new ArrayList<>();
     long from = OutboxRow.NEW;
     while (heads.size() < BATCH_SIZE
@@ -139,7 +139,7 @@ final class OutboxTable implements OutboxStore {
   public @Nullable OutboxRow head(long state, long dueFrom) throws SQLException {
     List<OutboxRow> first =
         query(
-            select + "state = ? AND due_at >= ? ORDER BY outbox_name, state, due_at LIMIT 1",
+            selectPrefix + "state = ? AND due_at >= ? ORDER BY outbox_name, state, due_at LIMIT 1",
             List.of(name, state, dueFrom),
             OutboxTable::mapRow);
     return first.isEmpty() ? null : first.get(0);
@@ -149,7 +149,11 @@ final class OutboxTable implements OutboxStore {
   public List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException {
     String order = "outbox_name%1$s, state%1$s, due_at%1$s".formatted(latestFirst ? " DESC" : "");
     return query(
-        select + "state = ? AND due_at BETWEEN ? AND ? ORDER BY " + order + " LIMIT " + BATCH_SIZE,
+        selectPrefix
+            + "state = ? AND due_at BETWEEN ? AND ? ORDER BY "
+            + order
+            + " LIMIT "
+            + BATCH_SIZE,
         List.of(name, head.state(), head.dueAt(), dueBy),
         OutboxTable::mapRow);
   }
@@ -171,7 +175,7 @@ final class OutboxTable implements OutboxStore {
     List<byte[]> existing =
         dialect == OutboxDialect.MYSQL
             ? query(
-                "SELECT id FROM " + table + " WHERE" + idIn(ids),
+                "SELECT id FROM " + table + " WHERE" + idInClause(ids),
                 paddedIds(ids),
                 row -> row.getBytes(1))
             : ids;
@@ -186,16 +190,16 @@ final class OutboxTable implements OutboxStore {
   }
 
   private String updatePrefix() {
-    return "UPDATE " + dialect.byPrimaryKey(table) + " SET state = ?, due_at = ? WHERE";
+    return "UPDATE " + dialect.withPrimaryKeyHint(table) + " SET state = ?, due_at = ? WHERE";
   }
 
   private int executeForIds(String start, List<byte[]> ids, Object... values) throws SQLException {
     List<Object> parameters = new ArrayList<>(List.of(values));
     parameters.addAll(paddedIds(ids));
-    return execute(start + idIn(ids), parameters, Statement::getUpdateCount);
+    return execute(start + idInClause(ids), parameters, Statement::getUpdateCount);
   }
 
-  private static String idIn(List<byte[]> ids) {
+  private static String idInClause(List<byte[]> ids) {
     return " id IN (?" + ", ?".repeat(paddedSize(ids) - 1) + ")";
   }
 

@@ -46,7 +46,7 @@ public final class OutboxTransaction {
   private final List<OutboxRow> rows = new ArrayList<>(1);
   private final List<OutboxRow> bufferedRows = new ArrayList<>();
   private boolean defersInserts;
-  private boolean overflowed;
+  private boolean exceededRowLimit;
 
   OutboxTransaction(
       Connection connection, OutboxTable table, OutboxRelay relay, Invalidator invalidator) {
@@ -85,23 +85,23 @@ public final class OutboxTransaction {
 
   /** Records {@link Cache#invalidate}. */
   public <K> void invalidate(Cache<K, ?> cache, K key) throws SQLException {
-    insert(List.of(row(invalidator.ofKey(cache, key))));
+    insertOrBuffer(List.of(row(invalidator.ofKey(cache, key))));
   }
 
   /** Records {@link Cache#invalidateAll}, as one row per key. */
   public <K> void invalidateAll(Cache<K, ?> cache, Collection<? extends K> keys)
       throws SQLException {
-    insert(keys.stream().map(key -> row(invalidator.ofKey(cache, key))).toList());
+    insertOrBuffer(keys.stream().map(key -> row(invalidator.ofKey(cache, key))).toList());
   }
 
   /** Records {@link Cache#invalidateTag}. */
   public void invalidateTag(Cache<?, ?> cache, String tag) throws SQLException {
-    insert(List.of(row(invalidator.ofTag(cache, tag))));
+    insertOrBuffer(List.of(row(invalidator.ofTag(cache, tag))));
   }
 
   /** Records {@link Cache#clear}. */
   public void clear(Cache<?, ?> cache) throws SQLException {
-    insert(List.of(row(invalidator.ofAll(cache))));
+    insertOrBuffer(List.of(row(invalidator.ofAll(cache))));
   }
 
   /**
@@ -114,7 +114,8 @@ public final class OutboxTransaction {
    */
   public <K> void custom(Cache<K, ?> cache, K sampleKey, byte[] payload) throws SQLException {
     requireNonNull(payload, "payload");
-    insert(List.of(relay.newRow(new OutboxMessage(invalidator.ofKey(cache, sampleKey), payload))));
+    insertOrBuffer(
+        List.of(relay.newRow(new OutboxMessage(invalidator.ofKey(cache, sampleKey), payload))));
   }
 
   /**
@@ -179,7 +180,7 @@ public final class OutboxTransaction {
     List<OutboxRow> committed = new ArrayList<>(rows);
     // Also send rows that the caller forgot to flush, although no relay can retry them.
     committed.addAll(bufferedRows);
-    boolean complete = !overflowed;
+    boolean complete = !exceededRowLimit;
     reset();
     committed.replaceAll(relay.delivery::forOwnTransaction);
     return deliver(committed, Thread.currentThread().getId())
@@ -205,14 +206,14 @@ public final class OutboxTransaction {
   private void reset() {
     rows.clear();
     bufferedRows.clear();
-    overflowed = false;
+    exceededRowLimit = false;
   }
 
   private OutboxRow row(Invalidation invalidation) {
     return relay.newRow(new OutboxMessage(invalidation, null));
   }
 
-  private void insert(List<OutboxRow> added) throws SQLException {
+  private void insertOrBuffer(List<OutboxRow> added) throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
           "The outbox needs a transaction: call connection.setAutoCommit(false) before changing the data");
@@ -230,7 +231,7 @@ public final class OutboxTransaction {
   private void write(List<OutboxRow> added) throws SQLException {
     table.insert(connection, added, relay.nowMillis());
     int room = MAX_ROWS_IN_MEMORY - rows.size();
-    overflowed |= added.size() > room;
+    exceededRowLimit |= added.size() > room;
     rows.addAll(added.size() > room ? added.subList(0, room) : added);
   }
 }

@@ -65,7 +65,7 @@ final class RelayStatement implements AutoCloseable {
         // Set the isolation level for the next transaction only. If the statement fails before it
         // starts a transaction, the rollback in close() discards the setting.
         needsRollback = true;
-        command("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+        executePlain("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
         yield send(sql, parameters);
       }
       case H2 -> {
@@ -91,7 +91,7 @@ final class RelayStatement implements AutoCloseable {
     return prepared;
   }
 
-  private void command(String sql) throws SQLException {
+  private void executePlain(String sql) throws SQLException {
     try (Statement command = connection.createStatement()) {
       command.execute(sql);
     }
@@ -103,7 +103,7 @@ final class RelayStatement implements AutoCloseable {
       statement.close();
     }
     if (needsRollback) {
-      command("ROLLBACK");
+      executePlain("ROLLBACK");
     }
     if (dialect == OutboxDialect.H2 && !dialect.isSafeIsolationForRelay(isolation)) {
       connection.setTransactionIsolation(isolation);

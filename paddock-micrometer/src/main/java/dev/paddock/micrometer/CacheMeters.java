@@ -39,10 +39,10 @@ final class CacheMeters {
   private final Counter misses;
   private final Counter unreadableEntries;
 
-  private final Counter granted;
+  private final Counter leasesGranted;
   private final Counter leasesRegranted;
   private final Counter degradedGrants;
-  private final Counter contended;
+  private final Counter leasesContended;
   private final Counter leaseRenewals;
   private final Counter leasesExpired;
   private final Counter leasesTakenOver;
@@ -73,8 +73,8 @@ final class CacheMeters {
   private final Map<ExtraLoad.Cause, Counter> extraLoads;
   private final Counter sourceOverloads;
 
-  private final Counter queued;
-  private final Counter replayed;
+  private final Counter invalidationsQueued;
+  private final Counter invalidationsReplayed;
   private final Counter invalidationQueueOverflows;
   private final Map<String, Counter> failures;
   private final Map<String, Counter> unknownOutcomes;
@@ -91,10 +91,10 @@ final class CacheMeters {
 
     String lease = "paddock.fill.lease";
     String aboutLease = "Requests for fill leases, by outcome";
-    granted = meters.counter(lease, aboutLease, "outcome", "granted");
+    leasesGranted = meters.counter(lease, aboutLease, "outcome", "granted");
     leasesRegranted = meters.counter(lease, aboutLease, "outcome", "granted_again");
     degradedGrants = meters.counter(lease, aboutLease, "outcome", "degraded");
-    contended = meters.counter(lease, aboutLease, "outcome", "contended");
+    leasesContended = meters.counter(lease, aboutLease, "outcome", "contended");
     leaseRenewals = meters.counter("paddock.fill.lease.renewed", "Extensions of fill leases");
     String lost = "paddock.fill.lease.lost";
     String aboutLost = "Fill leases lost while their load ran";
@@ -149,8 +149,8 @@ final class CacheMeters {
             end ->
                 meters.timer(
                     "paddock.wait", "Time spent waiting for another caller's load", "end", end));
-    degradedToFailure = degraded(meters, Degraded.How.FAILED);
-    degradedToLoad = degraded(meters, Degraded.How.LOAD);
+    degradedToFailure = registerDegradedCounter(meters, Degraded.How.FAILED);
+    degradedToLoad = registerDegradedCounter(meters, Degraded.How.LOAD);
     extraLoads =
         Meters.meterPerEnumConstant(
             ExtraLoad.Cause.class,
@@ -167,8 +167,8 @@ final class CacheMeters {
 
     String replay = "paddock.invalidation.replay";
     String aboutReplay = "Failed invalidations, by what became of them";
-    queued = meters.counter(replay, aboutReplay, "outcome", "queued");
-    replayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
+    invalidationsQueued = meters.counter(replay, aboutReplay, "outcome", "queued");
+    invalidationsReplayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
     invalidationQueueOverflows = meters.counter(replay, aboutReplay, "outcome", "overflow");
     failures = registerFailureCounters(meters, "failed", OPERATIONS);
     unknownOutcomes = registerFailureCounters(meters, "unknown", OPERATIONS);
@@ -181,7 +181,7 @@ final class CacheMeters {
     return meters.counter("paddock.read", "Cache reads, by result", "result", result);
   }
 
-  static Counter degraded(Meters meters, Degraded.How how) {
+  static Counter registerDegradedCounter(Meters meters, Degraded.How how) {
     return meters.counter(
         "paddock.degraded", "Calls that got a degraded result, by kind", "how", how);
   }
@@ -211,10 +211,10 @@ final class CacheMeters {
   void count(CacheEvent event) {
     if (event instanceof CacheEvent.Hit hit && !hit.negative()) {
       hits.increment();
-      springCounters.hit();
+      springCounters.recordHit();
     } else if (event instanceof CacheEvent.Miss) {
       misses.increment();
-      springCounters.miss();
+      springCounters.recordMiss();
     } else if (event instanceof CacheEvent.NearHit) {
       ownCacheMeters().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
@@ -269,10 +269,10 @@ final class CacheMeters {
 
   private boolean countLease(CacheEvent event) {
     if (event instanceof CacheEvent.LeaseGranted grant) {
-      Counter kind = grant.seq() > 1 ? leasesRegranted : granted;
+      Counter kind = grant.seq() > 1 ? leasesRegranted : leasesGranted;
       (grant.degraded() ? degradedGrants : kind).increment();
     } else if (event instanceof CacheEvent.LeaseContended) {
-      contended.increment();
+      leasesContended.increment();
     } else if (event instanceof CacheEvent.LeaseRenewed) {
       leaseRenewals.increment();
     } else if (event instanceof CacheEvent.LeaseLost lost) {
@@ -314,9 +314,9 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.RefreshTooEarly) {
       refreshTooEarly.increment();
     } else if (event instanceof CacheEvent.InvalidationQueued) {
-      queued.increment();
+      invalidationsQueued.increment();
     } else if (event instanceof CacheEvent.InvalidationReplayed) {
-      replayed.increment();
+      invalidationsReplayed.increment();
     } else if (event instanceof CacheEvent.InvalidationOverflow) {
       invalidationQueueOverflows.increment();
     } else {

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class LeaseMeters {
   private static final String[] OPERATIONS = {"acquire", "extend", "release", Meters.OTHER};
 
-  private final Timer acquired;
-  private final Timer refused;
+  private final Timer waitUntilAcquired;
+  private final Timer waitUntilRefused;
   private final AtomicInteger activeLeases = new AtomicInteger();
   private final Map<LeaseOutcome, Timer> holdTimeByOutcome;
   private final Timer timeLeftAtEnd;
@@ -31,8 +31,8 @@ final class LeaseMeters {
   LeaseMeters(Meters meters) {
     String wait = "paddock.lease.wait";
     String aboutWait = "How long callers asked and waited for a lease, by outcome";
-    acquired = meters.timer(wait, aboutWait, "outcome", "acquired");
-    refused = meters.timer(wait, aboutWait, "outcome", "refused");
+    waitUntilAcquired = meters.timer(wait, aboutWait, "outcome", "acquired");
+    waitUntilRefused = meters.timer(wait, aboutWait, "outcome", "refused");
     meters.gauge("paddock.lease.active", "Leases held by this process", activeLeases);
     holdTimeByOutcome =
         Meters.meterPerEnumConstant(
@@ -70,9 +70,9 @@ final class LeaseMeters {
   void count(LeaseEvent event) {
     if (event instanceof LeaseEvent.Acquired got) {
       activeLeases.incrementAndGet();
-      acquired.record(got.waited());
+      waitUntilAcquired.record(got.waited());
     } else if (event instanceof LeaseEvent.Refused gone) {
-      refused.record(gone.waited());
+      waitUntilRefused.record(gone.waited());
     } else if (event instanceof LeaseEvent.Extended) {
       extensionCount.increment();
     } else if (event instanceof LeaseEvent.Lost loss) {

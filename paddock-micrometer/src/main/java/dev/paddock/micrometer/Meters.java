@@ -67,7 +67,7 @@ final class Meters {
   }
 
   Counter counter(String name, String description, String key, Enum<?> value) {
-    return counter(name, description, key, lower(value.name()));
+    return counter(name, description, key, lowerCase(value.name()));
   }
 
   Timer timer(String name, String description) {
@@ -83,7 +83,7 @@ final class Meters {
   }
 
   Timer timer(String name, String description, String key, Enum<?> value) {
-    return timer(name, description, key, lower(value.name()));
+    return timer(name, description, key, lowerCase(value.name()));
   }
 
   DistributionSummary summary(String name, String description, String unit, double... buckets) {
@@ -151,7 +151,7 @@ final class Meters {
     return duration.isNegative() ? Duration.ZERO : duration;
   }
 
-  static String lower(String name) {
+  static String lowerCase(String name) {
     return name.toLowerCase(Locale.ROOT);
   }
 }

@@ -46,8 +46,8 @@ final class OwnCacheMeters {
             "paddock.outdated", "Stored entries outdated by a tag, or by clearing the cache");
     markersLost =
         meters.counter("paddock.marker.lost", "Misses caused by a lost tag or cache marker");
-    degradedToFallback = CacheMeters.degraded(meters, Degraded.How.FALLBACK);
-    degradedToStale = CacheMeters.degraded(meters, Degraded.How.STALE);
+    degradedToFallback = CacheMeters.registerDegradedCounter(meters, Degraded.How.FALLBACK);
+    degradedToStale = CacheMeters.registerDegradedCounter(meters, Degraded.How.STALE);
     String invalidation = "paddock.invalidation";
     String aboutInvalidation =
         "Keys invalidated (hard) or made stale (soft), tags invalidated (tag), and the cache cleared"
@@ -98,6 +98,6 @@ final class OwnCacheMeters {
 
   private void recordHit(Counter result) {
     result.increment();
-    springCounters.hit();
+    springCounters.recordHit();
   }
 }

@@ -203,10 +203,10 @@ public final class PaddockObservations {
       throws Exception {
     try (Observation.Scope scope = observation.openScope()) {
       V value = loader.load(key, context);
-      end(observation, value, null);
+      recordOutcome(observation, value, null);
       return value;
     } catch (Throwable e) {
-      end(observation, null, e);
+      recordOutcome(observation, null, e);
       throw e;
     } finally {
       observation.stop();
@@ -221,17 +221,17 @@ public final class PaddockObservations {
       CompletionStage<? extends @Nullable V> stage = loader.loadAsync(key, context);
       if (stage == null) {
         // Pass the null stage on to the cache, which reports it as an error.
-        end(observation, null, null);
+        recordOutcome(observation, null, null);
         observation.stop();
         return stage;
       }
       return stage.whenComplete(
           (value, error) -> {
-            end(observation, value, error);
+            recordOutcome(observation, value, error);
             observation.stop();
           });
     } catch (Throwable e) {
-      end(observation, null, e);
+      recordOutcome(observation, null, e);
       observation.stop();
       throw e;
     }
@@ -243,10 +243,10 @@ public final class PaddockObservations {
       throws Exception {
     try (Observation.Scope scope = observation.openScope()) {
       Map<? extends K, ? extends @Nullable V> values = loader.load(keys, context);
-      end(observation, values, null);
+      recordOutcome(observation, values, null);
       return values;
     } catch (Throwable e) {
-      end(observation, null, e);
+      recordOutcome(observation, null, e);
       throw e;
     } finally {
       observation.stop();
@@ -266,23 +266,23 @@ public final class PaddockObservations {
           loader.loadAsync(keys, context);
       if (stage == null) {
         // Pass the null stage on to the cache, which reports it as an error.
-        end(observation, null, null);
+        recordOutcome(observation, null, null);
         observation.stop();
         return stage;
       }
       return stage.whenComplete(
           (values, error) -> {
-            end(observation, values, error);
+            recordOutcome(observation, values, error);
             observation.stop();
           });
     } catch (Throwable e) {
-      end(observation, null, e);
+      recordOutcome(observation, null, e);
       observation.stop();
       throw e;
     }
   }
 
-  private static void end(
+  private static void recordOutcome(
       Observation observation, @Nullable Object value, @Nullable Throwable error) {
     if (error != null) {
       observation.error(error);

@@ -48,11 +48,11 @@ final class SpringCounters {
         .register(registry);
   }
 
-  void hit() {
+  void recordHit() {
     hits.increment();
   }
 
-  void miss() {
+  void recordMiss() {
     misses.increment();
   }
 

@@ -19,7 +19,7 @@ final class ChangeLogCalls {
   static final ScriptText SCRIPT =
       ScriptText.withRules(List.of("common"), List.of("rules", "process"), "CHANGE_LOG");
 
-  private static final int DIGITS = 16;
+  private static final int DIGITS_PER_FIELD = 16;
 
   /**
    * Matches errors that mean the change log is unusable. Before Redis 7.2, an ACL error in a script
@@ -57,21 +57,21 @@ final class ChangeLogCalls {
   }
 
   private static byte[] encode(ChangeLogRequest request) {
-    byte[] arg = new byte[1 + 2 * DIGITS];
+    byte[] arg = new byte[1 + 2 * DIGITS_PER_FIELD];
     arg[0] = (byte) (request.records() ? 'R' : 'Q');
     Digits.putHex(arg, 1, request.subject());
-    Digits.putHex(arg, 1 + DIGITS, request.writer());
+    Digits.putHex(arg, 1 + DIGITS_PER_FIELD, request.writer());
     return arg;
   }
 
   private static List<Long> decode(@Nullable List<byte[]> reply, int count)
       throws Replies.MalformedReply {
-    if (reply == null || reply.size() != 1 || reply.get(0).length != count * DIGITS) {
+    if (reply == null || reply.size() != 1 || reply.get(0).length != count * DIGITS_PER_FIELD) {
       throw new Replies.MalformedReply("expected " + count + " times");
     }
     List<Long> times = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      long time = Digits.decimal(reply.get(0), i * DIGITS, DIGITS);
+      long time = Digits.decimal(reply.get(0), i * DIGITS_PER_FIELD, DIGITS_PER_FIELD);
       if (time < 0) {
         throw new Replies.MalformedReply("a time is invalid");
       }

@@ -23,15 +23,15 @@ final class ChangeMessages implements Consumer<byte[]> {
 
   private final byte[] cachePrefix;
   private final ChangeListener listener;
-  private final Function<StoreKey, CompletionStage<Long>> readBarrier;
+  private final Function<StoreKey, CompletionStage<Long>> readInvalidationTime;
 
   ChangeMessages(
       byte[] cachePrefix,
       ChangeListener listener,
-      Function<StoreKey, CompletionStage<Long>> readBarrier) {
+      Function<StoreKey, CompletionStage<Long>> readInvalidationTime) {
     this.cachePrefix = cachePrefix;
     this.listener = listener;
-    this.readBarrier = readBarrier;
+    this.readInvalidationTime = readInvalidationTime;
   }
 
   /** Notifies the listener. An empty or unknown message means that changes may have been missed. */
@@ -61,7 +61,7 @@ final class ChangeMessages implements Consumer<byte[]> {
   private void verifyInvalidation(String label, long barrier) {
     StoreKey key =
         BarrierRequest.keyOf(cachePrefix, label.startsWith("t") ? label.substring(1) : null);
-    readBarrier
+    readInvalidationTime
         .apply(key)
         .whenComplete(
             (stored, error) -> {

@@ -39,7 +39,7 @@ final class EntryFormat {
    */
   static final int FIXED_HEADER_BYTES = 99;
 
-  static final long MILLIS_MAX = 9_999_999_999_999_999L;
+  static final long MAX_TIMESTAMP_MILLIS = 9_999_999_999_999_999L;
   static final long LOAD_MILLIS_MAX = 9_999_999_999L;
   static final long SEQ_MAX = 9_999_999_999L;
 
@@ -52,7 +52,7 @@ final class EntryFormat {
   private static final int SEQ_AT = 77;
   private static final int SCHEMA_AT = 88;
   private static final int MALFORMED = -1;
-  private static final int HEADER_MAX = 9_999;
+  private static final int MAX_HEADER_BYTES = 9_999;
   private static final int TAG_COUNT_DIGITS = 2;
   private static final int TAGS_MAX = 99;
   private static final int TAG_LENGTH_DIGITS = 4;
@@ -75,10 +75,10 @@ final class EntryFormat {
         FIXED_HEADER_BYTES
             + extension.length
             + (versions.isEmpty() ? 0 : versionsLength(versions.size()));
-    if (header > HEADER_MAX) {
+    if (header > MAX_HEADER_BYTES) {
       throw new IllegalArgumentException(
           "the tags of an entry must not need more than "
-              + (HEADER_MAX - FIXED_HEADER_BYTES)
+              + (MAX_HEADER_BYTES - FIXED_HEADER_BYTES)
               + " bytes, need "
               + (header - FIXED_HEADER_BYTES));
     }
@@ -112,7 +112,7 @@ final class EntryFormat {
     byte[] length = new byte[TAG_LENGTH_DIGITS];
     for (String tag : tags) {
       byte[] bytes = tag.getBytes(UTF_8);
-      Digits.putDecimal(length, 0, TAG_LENGTH_DIGITS, Math.min(bytes.length, HEADER_MAX));
+      Digits.putDecimal(length, 0, TAG_LENGTH_DIGITS, Math.min(bytes.length, MAX_HEADER_BYTES));
       all.writeBytes(length);
       all.writeBytes(bytes);
     }
@@ -164,8 +164,10 @@ final class EntryFormat {
     to[FLAGS_AT + 1] = (byte) (entry.compressed() ? 'C' : '-');
     to[FLAGS_AT + 2] = (byte) (entry.tags().isEmpty() ? '-' : 'T');
     to[FLAGS_AT + 3] = '-';
-    Digits.putDecimal(to, SOFT_EXPIRY_AT, 16, Math.min(entry.softExpiryMillis(), MILLIS_MAX));
-    Digits.putDecimal(to, LOAD_START_AT, 16, Math.min(entry.loadStartMillis(), MILLIS_MAX));
+    Digits.putDecimal(
+        to, SOFT_EXPIRY_AT, 16, Math.min(entry.softExpiryMillis(), MAX_TIMESTAMP_MILLIS));
+    Digits.putDecimal(
+        to, LOAD_START_AT, 16, Math.min(entry.loadStartMillis(), MAX_TIMESTAMP_MILLIS));
     Digits.putDecimal(to, LOAD_TIME_AT, 10, Math.min(entry.loadMillis(), LOAD_MILLIS_MAX));
     Digits.putHex(to, EPOCH_AT, entry.epoch());
     Digits.putDecimal(to, SEQ_AT, 10, entry.seq());

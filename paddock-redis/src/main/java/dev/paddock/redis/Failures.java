@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /** Converts failures to {@link StoreException}s that say whether the command may have run. */
 final class Failures {
-  private static final int MAX_KEY_LENGTH = 100;
+  private static final int MAX_PRINTED_KEY_LENGTH = 100;
 
   /** Codes with which a server refuses a command before it does anything. */
   private static final Pattern REJECTION_CODES =
@@ -22,9 +22,9 @@ final class Failures {
    * nothing yet, and otherwise with PARTIAL. The error code alone does not show this, because an
    * ACL may allow one write and reject the next.
    */
-  private static final Pattern UNDONE = errorCodePattern("UNDONE");
+  private static final Pattern NOTHING_WRITTEN = errorCodePattern("UNDONE");
 
-  private static final Pattern PARTIAL = errorCodePattern("PARTIAL");
+  private static final Pattern PARTLY_WRITTEN = errorCodePattern("PARTIAL");
   private static final Pattern WRITE_STATUS_PREFIX =
       Pattern.compile("(?<![A-Za-z0-9_])(?:UNDONE|PARTIAL) ");
   private static final Pattern READ_ONLY = errorCodePattern("READONLY");
@@ -77,10 +77,10 @@ final class Failures {
   }
 
   private static boolean mayHaveHappened(String message) {
-    if (PARTIAL.matcher(message).find()) {
+    if (PARTLY_WRITTEN.matcher(message).find()) {
       return true;
     }
-    return !UNDONE.matcher(message).find() && !REJECTION_CODES.matcher(message).find();
+    return !NOTHING_WRITTEN.matcher(message).find() && !REJECTION_CODES.matcher(message).find();
   }
 
   static StoreException openFailure(Throwable error) {
@@ -112,6 +112,8 @@ final class Failures {
 
   private static String abbreviate(Object key) {
     String name = key.toString();
-    return name.length() <= MAX_KEY_LENGTH ? name : name.substring(0, MAX_KEY_LENGTH) + "...";
+    return name.length() <= MAX_PRINTED_KEY_LENGTH
+        ? name
+        : name.substring(0, MAX_PRINTED_KEY_LENGTH) + "...";
   }
 }

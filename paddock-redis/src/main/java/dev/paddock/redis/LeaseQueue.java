@@ -86,7 +86,7 @@ final class LeaseQueue implements HintSubscription {
       }
       if (at == 0) {
         // This process is first, so wake it now. Newly reported waiters go behind the known ones.
-        queueToSend = merge(queueToSend, queue);
+        queueToSend = appendDistinct(queueToSend, queue);
         queueAfterDelay = "";
         wakeUpPending = false;
       } else {
@@ -107,7 +107,7 @@ final class LeaseQueue implements HintSubscription {
     wakeUp.run();
   }
 
-  private static String merge(String front, String behind) {
+  private static String appendDistinct(String front, String behind) {
     StringBuilder queue = new StringBuilder(front);
     for (int i = 0; i + ENTRY_LENGTH <= behind.length(); i += ENTRY_LENGTH) {
       String one = behind.substring(i, i + ENTRY_LENGTH);
@@ -142,7 +142,7 @@ final class LeaseQueue implements HintSubscription {
         return;
       }
       wakeUpPending = false;
-      queueToSend = merge(queueToSend, queueAfterDelay);
+      queueToSend = appendDistinct(queueToSend, queueAfterDelay);
       queueAfterDelay = "";
     } finally {
       lock.unlock();

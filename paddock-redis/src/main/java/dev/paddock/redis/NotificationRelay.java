@@ -25,14 +25,14 @@ final class NotificationRelay {
   private static final long BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The channel is passed as the key, which routes the script to the channel's slot. */
-  private static final byte[] PUBLISH =
+  private static final byte[] PUBLISH_SCRIPT =
       "redis.call('PUBLISH', KEYS[1], ARGV[1]) return 'OK'".getBytes(US_ASCII);
 
   private final RedisTransport transport;
   private final Environment environment;
 
   /** For each channel, the nanoTime when Redis last rejected a PUBLISH, as an ACL may do. */
-  private final Map<ByteBuffer, Long> refusedAt = new ConcurrentHashMap<>();
+  private final Map<ByteBuffer, Long> lastRejectionNanos = new ConcurrentHashMap<>();
 
   NotificationRelay(RedisTransport transport, Environment environment) {
     this.transport = transport;
@@ -40,12 +40,12 @@ final class NotificationRelay {
   }
 
   void publish(byte[] channel, byte[] message) {
-    Long refused = refusedAt.get(ByteBuffer.wrap(channel));
+    Long refused = lastRejectionNanos.get(ByteBuffer.wrap(channel));
     if (refused != null && environment.nanoTime() - refused < BACKOFF_NANOS) {
       return;
     }
     transport
-        .eval(PUBLISH, new byte[][] {channel}, new byte[][] {message})
+        .eval(PUBLISH_SCRIPT, new byte[][] {channel}, new byte[][] {message})
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
@@ -58,7 +58,7 @@ final class NotificationRelay {
     boolean first =
         error instanceof RedisReplyException reply
             && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER
-            && refusedAt.put(ByteBuffer.wrap(channel), environment.nanoTime()) == null;
+            && lastRejectionNanos.put(ByteBuffer.wrap(channel), environment.nanoTime()) == null;
     log.log(
         first ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
         () ->

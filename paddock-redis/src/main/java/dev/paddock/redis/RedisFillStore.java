@@ -69,7 +69,7 @@ import org.jspecify.annotations.Nullable;
  * server whose replies have not included it. An idle store has no timer.
  */
 public final class RedisFillStore implements FillStore {
-  static final ScriptText PERMITS =
+  static final ScriptText PERMITS_SCRIPT =
       ScriptText.withRules(List.of("common"), List.of("rules"), "PERMITS");
 
   private static final byte[] NOTHING = {};
@@ -78,8 +78,8 @@ public final class RedisFillStore implements FillStore {
   private static final byte[] NO = {'0'};
   private static final byte[] ADOPTED = {'A'};
   private static final byte[] DELETE = {'-'};
-  private static final byte[] HARD = "HARD".getBytes(US_ASCII);
-  private static final byte[] SOFT = "SOFT".getBytes(US_ASCII);
+  private static final byte[] HARD_INVALIDATION = "HARD".getBytes(US_ASCII);
+  private static final byte[] SOFT_INVALIDATION = "SOFT".getBytes(US_ASCII);
 
   private final RedisTransport transport;
   private final Environment environment;
@@ -275,7 +275,8 @@ public final class RedisFillStore implements FillStore {
           ScriptArguments.append(
               args,
               form == ValueForm.ADOPTED ? ADOPTED : NOTHING,
-              ScriptArguments.note(request.note(), request.takeOverEpoch(), request.takeOverSeq()));
+              ScriptArguments.loadStatus(
+                  request.note(), request.takeOverEpoch(), request.takeOverSeq()));
     } else if (form == ValueForm.ADOPTED) {
       args = ScriptArguments.append(args, ADOPTED);
     }
@@ -363,12 +364,16 @@ public final class RedisFillStore implements FillStore {
 
   @Override
   public CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis) {
-    return invalidate("INVALIDATE", key, HARD, holdOffMillis);
+    return invalidate("INVALIDATE", key, HARD_INVALIDATION, holdOffMillis);
   }
 
   @Override
   public CompletionStage<Void> expire(StoreKey key, long holdOffMillis) {
-    return invalidate("EXPIRE", key, form == ValueForm.ADOPTED ? HARD : SOFT, holdOffMillis);
+    return invalidate(
+        "EXPIRE",
+        key,
+        form == ValueForm.ADOPTED ? HARD_INVALIDATION : SOFT_INVALIDATION,
+        holdOffMillis);
   }
 
   private CompletionStage<Void> invalidate(
@@ -469,7 +474,7 @@ public final class RedisFillStore implements FillStore {
       ScriptArguments.millis(graceMillis)
     };
     if (note != 0) {
-      args = ScriptArguments.append(args, ScriptArguments.note(note, 0, 0), publishMode);
+      args = ScriptArguments.append(args, ScriptArguments.loadStatus(note, 0, 0), publishMode);
     }
     return call(Script.EXTEND, key, args, Replies::decodeExtend);
   }
@@ -544,7 +549,7 @@ public final class RedisFillStore implements FillStore {
       return CompletableFuture.failedFuture(Failures.closed("PERMITS", key));
     }
     return scripts.call(
-        PERMITS,
+        PERMITS_SCRIPT,
         "PERMITS",
         key,
         new byte[][] {key.bytes()},

@@ -159,7 +159,7 @@ final class RedlockAcquire {
             leaseDescription,
             keys,
             args,
-            RedlockReplies::vote)
+            RedlockReplies::decodeVote)
         .whenComplete(
             (vote, error) -> {
               long left =
@@ -187,7 +187,7 @@ final class RedlockAcquire {
     if (vote != null && vote.status() == VoteStatus.AMNESIA) {
       monitor.checkSoon(server);
     }
-    decide();
+    evaluateReplies();
   }
 
   private void onLateVote(RedlockServer server, Vote vote) {
@@ -199,7 +199,7 @@ final class RedlockAcquire {
       return;
     }
     votes[server.index()] = vote;
-    decide();
+    evaluateReplies();
   }
 
   private boolean isGranted(int index) {
@@ -212,12 +212,12 @@ final class RedlockAcquire {
     return vote != null && vote.status() == VoteStatus.HELD;
   }
 
-  private void decide() {
+  private void evaluateReplies() {
     if (finished) {
       return;
     }
     if (commitRound != null) {
-      decideCommit();
+      evaluateCommitReplies();
       return;
     }
     int grants = 0;
@@ -286,7 +286,7 @@ final class RedlockAcquire {
       group.configFingerprint()
     };
     if (commitRound != null) {
-      commitRound.end();
+      commitRound.stopWaiting();
     }
     RedlockRound<Commit> round =
         new RedlockRound<>(
@@ -302,7 +302,7 @@ final class RedlockAcquire {
                     leaseDescription,
                     keys,
                     args,
-                    RedlockReplies::commit),
+                    RedlockReplies::decodeCommit),
             (server, commit, error) -> {
               commitAnswered[server.index()] = true;
               commits[server.index()] = commit;
@@ -310,14 +310,14 @@ final class RedlockAcquire {
               if (commit != null && commit.status() == CommitStatus.AMNESIA) {
                 monitor.checkSoon(server);
               }
-              decide();
+              evaluateReplies();
             });
     commitRound = round;
     commitToken = token;
     round.start();
   }
 
-  private void decideCommit() {
+  private void evaluateCommitReplies() {
     int ok = 0;
     int behind = 0;
     int lost = 0;
@@ -361,10 +361,10 @@ final class RedlockAcquire {
   private void endRounds() {
     finished = true;
     if (voteRound != null) {
-      voteRound.end();
+      voteRound.stopWaiting();
     }
     if (commitRound != null) {
-      commitRound.end();
+      commitRound.stopWaiting();
     }
   }
 

@@ -96,7 +96,7 @@ final class RedlockBootstrapper {
               }
             });
     CompletionStage<Map<RedlockServer, T>> done = all;
-    done.whenComplete((map, error) -> serial.execute(round::end));
+    done.whenComplete((map, error) -> serial.execute(round::stopWaiting));
     serial.execute(round::start);
     return all;
   }
@@ -157,7 +157,9 @@ final class RedlockBootstrapper {
   private void waitForLeasesToExpire(List<RedlockServer> servers) {
     onSuccess(
         sendToAll(
-            servers, server -> group.readmit(server, RedlockGroup.ascii("FOUND_ASK"), new byte[0])),
+            servers,
+            server ->
+                group.callReadmitScript(server, RedlockGroup.ascii("FOUND_ASK"), new byte[0])),
         asked -> {
           if (asked.size() < group.majority()) {
             throw failure("only " + asked.size() + " of " + group.size() + " servers answered");
@@ -202,7 +204,7 @@ final class RedlockBootstrapper {
             servers,
             server -> {
               Counters own = all.get(server);
-              return group.readmit(
+              return group.callReadmitScript(
                   server,
                   RedlockMonitor.readmitArguments(what, own == null ? "" : own.runId(), counters));
             }),

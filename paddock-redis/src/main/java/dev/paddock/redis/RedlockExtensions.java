@@ -133,7 +133,7 @@ final class RedlockExtensions {
               request,
               this);
       CompletionStage<Boolean> done = allAnswered;
-      done.thenRun(round::end);
+      done.thenRun(round::stopWaiting);
       serial.execute(round::start);
       return result;
     }

@@ -130,7 +130,7 @@ final class RedlockGroup {
                     SERVER_DESCRIPTION,
                     RedlockKeys.ofServer(),
                     new byte[][] {configFingerprint},
-                    RedlockReplies::status))
+                    RedlockReplies::decodeStatus))
         .thenApply(
             status -> {
               server.setRunId(status.runId());
@@ -178,7 +178,8 @@ final class RedlockGroup {
         + " group, stop all its clients and bootstrap it again";
   }
 
-  CompletionStage<RedlockReplies.ReadmitReply> readmit(RedlockServer server, byte[]... more) {
+  CompletionStage<RedlockReplies.ReadmitReply> callReadmitScript(
+      RedlockServer server, byte[]... more) {
     // Add 1% and 2 ms for clock drift.
     long waitMillis = leaseMillisMax + leaseMillisMax / 100 + 2;
     byte[][] args = new byte[2 + more.length][];
@@ -191,7 +192,7 @@ final class RedlockGroup {
         SERVER_DESCRIPTION,
         RedlockKeys.ofServer(),
         args,
-        RedlockReplies::readmit);
+        RedlockReplies::decodeReadmit);
   }
 
   CompletionStage<RedlockReplies.Counters> readCounters(RedlockServer server) {
@@ -201,7 +202,7 @@ final class RedlockGroup {
         SERVER_DESCRIPTION,
         RedlockKeys.ofServer(),
         new byte[][] {configFingerprint},
-        RedlockReplies::counters);
+        RedlockReplies::decodeCounters);
   }
 
   CompletionStage<RedlockReplies.Inspection> inspect(RedlockServer server, String name) {
@@ -211,7 +212,7 @@ final class RedlockGroup {
         "the lease " + name,
         RedlockKeys.of(name),
         new byte[][] {configFingerprint()},
-        RedlockReplies::inspection);
+        RedlockReplies::decodeInspection);
   }
 
   <T> CompletionStage<T> withTimeout(long nanos, RedlockServer server, CompletionStage<T> stage) {
@@ -233,7 +234,7 @@ final class RedlockGroup {
               }
             });
     CompletionStage<T> done = result;
-    done.whenComplete((reply, error) -> serial.execute(round::end));
+    done.whenComplete((reply, error) -> serial.execute(round::stopWaiting));
     serial.execute(round::start);
     return result;
   }

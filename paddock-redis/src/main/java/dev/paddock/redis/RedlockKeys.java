@@ -21,20 +21,22 @@ import java.util.List;
 final class RedlockKeys {
   static final int BUCKETS = 1024;
 
-  private static final String LEASE = "pdk:{redlock}:l:";
-  private static final byte[] COUNTERS = "pdk:{redlock}:c".getBytes(US_ASCII);
-  private static final byte[] EPOCH = "pdk:{redlock}:e".getBytes(US_ASCII);
+  private static final String LEASE_KEY_PREFIX = "pdk:{redlock}:l:";
+  private static final byte[] COUNTERS_KEY = "pdk:{redlock}:c".getBytes(US_ASCII);
+  private static final byte[] EPOCH_KEY = "pdk:{redlock}:e".getBytes(US_ASCII);
 
   private RedlockKeys() {}
 
   /** Returns the keys of the lease, the token counters and the record that lets the server vote. */
   static byte[][] of(String name) {
-    return new byte[][] {(LEASE + name).getBytes(UTF_8), COUNTERS.clone(), EPOCH.clone()};
+    return new byte[][] {
+      (LEASE_KEY_PREFIX + name).getBytes(UTF_8), COUNTERS_KEY.clone(), EPOCH_KEY.clone()
+    };
   }
 
   /** Returns the keys for a script that works on the server's state instead of a lease. */
   static byte[][] ofServer() {
-    return new byte[][] {EPOCH.clone(), COUNTERS.clone(), EPOCH.clone()};
+    return new byte[][] {EPOCH_KEY.clone(), COUNTERS_KEY.clone(), EPOCH_KEY.clone()};
   }
 
   /** Returns the field of the counter hash that a lock name maps to. */

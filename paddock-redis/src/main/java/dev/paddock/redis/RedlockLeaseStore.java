@@ -406,7 +406,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
               server -> group.inspect(server, name),
               this);
       CompletionStage<LeaseInspection> done = result;
-      done.whenComplete((report, error) -> serial.execute(round::end));
+      done.whenComplete((report, error) -> serial.execute(round::stopWaiting));
       serial.execute(round::start);
       return result;
     }

@@ -158,7 +158,7 @@ final class RedlockMonitor {
         return CompletableFuture.completedFuture(checkIntervalMillis);
       }
       return group
-          .readmit(server, RedlockGroup.ascii("ASK"), new byte[0])
+          .callReadmitScript(server, RedlockGroup.ascii("ASK"), new byte[0])
           .thenCompose(this::onReadmitReply);
     }
 
@@ -178,7 +178,9 @@ final class RedlockMonitor {
       CounterCollector collection = new CounterCollector(server);
       return collection
           .start()
-          .thenCompose(counters -> group.readmit(server, readmitArguments("REPAIR", run, counters)))
+          .thenCompose(
+              counters ->
+                  group.callReadmitScript(server, readmitArguments("REPAIR", run, counters)))
           .thenApply(
               repaired ->
                   repaired.status() == ReadmitStatus.VOTING ? checkIntervalMillis : RETRY_MILLIS);
@@ -239,7 +241,7 @@ final class RedlockMonitor {
                 }
               });
       CompletionStage<Map<String, Long>> done = result;
-      done.whenComplete((counters, error) -> serial.execute(round::end));
+      done.whenComplete((counters, error) -> serial.execute(round::stopWaiting));
       serial.execute(round::start);
       return result;
     }

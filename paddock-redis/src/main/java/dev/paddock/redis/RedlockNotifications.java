@@ -34,7 +34,7 @@ final class RedlockNotifications implements HintSubscription {
   // How many notifications each server has sent, and how many releases were reported to the waiter.
   // Only tasks on `serial` access these fields.
   private final long[] countsByServer;
-  private long forwardedReleases;
+  private long reportedReleases;
   private Environment.@Nullable Timer timer;
   private boolean timerAwaitsMajority;
   private boolean closed;
@@ -87,39 +87,39 @@ final class RedlockNotifications implements HintSubscription {
       return;
     }
     countsByServer[server]++;
-    if (countsByServer[server] <= forwardedReleases) {
+    if (countsByServer[server] <= reportedReleases) {
       // Ignore this notification, because the waiter has already been told of this release.
       return;
     }
     long[] sorted = countsByServer.clone();
     Arrays.sort(sorted);
-    boolean majority = sorted[sorted.length - group.majority()] > forwardedReleases;
+    boolean majority = sorted[sorted.length - group.majority()] > reportedReleases;
     if (majority && (timer == null || timerAwaitsMajority)) {
-      forwardAfter((long) (MAX_JITTER_NANOS * group.randomUnit()), false);
+      notifyWaiterAfter((long) (MAX_JITTER_NANOS * group.randomUnit()), false);
     } else if (timer == null) {
-      forwardAfter(
+      notifyWaiterAfter(
           MINORITY_DELAY_NANOS / 2 + (long) (MINORITY_DELAY_NANOS * group.randomUnit()), true);
     }
   }
 
-  private void forwardAfter(long nanos, boolean onlyMinority) {
+  private void notifyWaiterAfter(long nanos, boolean onlyMinority) {
     if (timer != null) {
       timer.cancel();
     }
     timerAwaitsMajority = onlyMinority;
-    timer = group.schedule(() -> serial.execute(this::forward), nanos);
+    timer = group.schedule(() -> serial.execute(this::notifyWaiter), nanos);
   }
 
-  private void forward() {
+  private void notifyWaiter() {
     timer = null;
     if (closed) {
       return;
     }
-    forwardedReleases = Arrays.stream(countsByServer).max().orElse(0);
+    reportedReleases = Arrays.stream(countsByServer).max().orElse(0);
     // Catch up the counts of servers that missed a release. Otherwise, their future notifications
     // would all be ignored as duplicates.
     for (int i = 0; i < countsByServer.length; i++) {
-      countsByServer[i] = Math.max(countsByServer[i], forwardedReleases - 1);
+      countsByServer[i] = Math.max(countsByServer[i], reportedReleases - 1);
     }
     onRelease.run();
   }

@@ -101,7 +101,7 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
     }
     if (answers == group.size()) {
       if (round != null) {
-        round.end();
+        round.stopWaiting();
       }
       cleanup.release(unanswered, name, owner, group.leaseMillisMax());
     }

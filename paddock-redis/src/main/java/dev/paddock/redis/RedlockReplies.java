@@ -31,7 +31,7 @@ final class RedlockReplies {
   /** A server's vote. GRANTED has a token, and HELD has the remaining time and the owner. */
   record Vote(VoteStatus status, long token, long leftMillis, String owner) {}
 
-  static Vote vote(List<byte[]> reply) throws MalformedReply {
+  static Vote decodeVote(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 5);
     VoteStatus status = LeaseReplies.status(reply, VoteStatus.class);
     long token = LeaseReplies.token(reply, 2);
@@ -52,14 +52,14 @@ final class RedlockReplies {
   /** A server's reply to COMMIT. OK and BEHIND carry the lease's fencing token on that server. */
   record Commit(CommitStatus status, long token) {}
 
-  static Commit commit(List<byte[]> reply) throws MalformedReply {
+  static Commit decodeCommit(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 3);
     return new Commit(LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
   }
 
   record Inspection(LeaseReplies.Inspection lease, VotingStatus votingStatus) {}
 
-  static Inspection inspection(List<byte[]> reply) throws MalformedReply {
+  static Inspection decodeInspection(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 7);
     return new Inspection(
         LeaseReplies.decodeInspection(reply.subList(0, 6)),
@@ -69,7 +69,7 @@ final class RedlockReplies {
   /** A server's voting status and settings. A string is empty if Redis did not report it. */
   record Status(VotingStatus votingStatus, String runId, String mode, String evictionPolicy) {}
 
-  static Status status(List<byte[]> reply) throws MalformedReply {
+  static Status decodeStatus(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 5);
     return new Status(
         LeaseReplies.status(reply, VotingStatus.class),
@@ -82,7 +82,7 @@ final class RedlockReplies {
 
   record Counters(VotingStatus votingStatus, long nowMillis, String runId, List<Counter> all) {}
 
-  static Counters counters(List<byte[]> reply) throws MalformedReply {
+  static Counters decodeCounters(List<byte[]> reply) throws MalformedReply {
     if (reply.size() < 3 || reply.size() % 2 == 0) {
       throw new MalformedReply("a bucket has no counter");
     }
@@ -126,7 +126,7 @@ final class RedlockReplies {
 
   record ReadmitReply(ReadmitStatus status, String runId, long waitMillis) {}
 
-  static ReadmitReply readmit(List<byte[]> reply) throws MalformedReply {
+  static ReadmitReply decodeReadmit(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 4);
     return new ReadmitReply(
         LeaseReplies.status(reply, ReadmitStatus.class),

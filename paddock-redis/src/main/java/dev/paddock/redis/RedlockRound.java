@@ -109,7 +109,7 @@ final class RedlockRound<T> {
     }
   }
 
-  void end() {
+  void stopWaiting() {
     ended = true;
     Arrays.fill(pending, false);
     if (timer != null) {

@@ -81,7 +81,8 @@ final class RedlockSplit {
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
     return countMatching(ownVotes, this::release)
-        .thenCompose(released -> released == ownVotes.size() ? findHolder() : completed(false))
+        .thenCompose(
+            released -> released == ownVotes.size() ? checkForOtherHolder() : completed(false))
         .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
   }
 
@@ -110,7 +111,7 @@ final class RedlockSplit {
             });
   }
 
-  private CompletionStage<Boolean> findHolder() {
+  private CompletionStage<Boolean> checkForOtherHolder() {
     CompletionStage<Boolean> found = completed(false);
     for (Map.Entry<String, List<RedlockServer>> other : votesByOwner.entrySet()) {
       if (mayBeMajority(other.getValue().size())) {

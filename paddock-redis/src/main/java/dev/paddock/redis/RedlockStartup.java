@@ -28,8 +28,8 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
   private final CompletableFuture<List<RedlockServer>> result = new CompletableFuture<>();
   private final List<RedlockServer> responders = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
-  private Environment.@Nullable Timer graceTimer;
-  private boolean graceOver;
+  private Environment.@Nullable Timer slowServerTimer;
+  private boolean slowServerWaitOver;
   private int answers;
 
   RedlockStartup(RedlockGroup group, Duration timeout) {
@@ -60,13 +60,13 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
             this);
     serial.execute(
         () -> {
-          graceTimer =
+          slowServerTimer =
               group.schedule(
                   () ->
                       serial.execute(
                           () -> {
-                            graceOver = true;
-                            decide();
+                            slowServerWaitOver = true;
+                            completeIfDecided();
                           }),
                   waitForAll
                       ? timeout.toNanos()
@@ -78,9 +78,9 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
         (servers, error) -> {
           serial.execute(
               () -> {
-                round.end();
-                if (graceTimer != null) {
-                  graceTimer.cancel();
+                round.stopWaiting();
+                if (slowServerTimer != null) {
+                  slowServerTimer.cancel();
                 }
               });
           if (error != null) {
@@ -99,10 +99,10 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
     } else {
       failures.add(server + ": " + (error == null ? "no answer" : error.getMessage()));
     }
-    decide();
+    completeIfDecided();
   }
 
-  private void decide() {
+  private void completeIfDecided() {
     for (RedlockServer server : responders) {
       String fault = server.misconfiguration();
       if (fault != null && (rejectOtherGroups || !server.isInOtherGroup())) {
@@ -111,7 +111,8 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
         return;
       }
     }
-    if (responders.size() == group.size() || (responders.size() >= group.majority() && graceOver)) {
+    if (responders.size() == group.size()
+        || (responders.size() >= group.majority() && slowServerWaitOver)) {
       result.complete(List.copyOf(responders));
     } else if (answers == group.size()) {
       if (responders.size() >= group.majority()) {

@@ -101,9 +101,9 @@ final class Replies {
         leftMillis,
         entry(status, rest.remainder(), form),
         marker.group().charAt(0) == 'U',
-        orZero(marker.group(1)),
-        orZero(marker.group(2)),
-        orZero(marker.group(3)),
+        parseOrZero(marker.group(1)),
+        parseOrZero(marker.group(2)),
+        parseOrZero(marker.group(3)),
         switch (marker.group(4)) {
           case "D" -> AcquireReply.Reason.UNSEEN_DELETE;
           case "X" -> AcquireReply.Reason.REPEATED_DELETES;
@@ -112,7 +112,7 @@ final class Replies {
         });
   }
 
-  private static long orZero(@Nullable String digits) {
+  private static long parseOrZero(@Nullable String digits) {
     return digits == null ? 0 : Long.parseLong(digits);
   }
 
@@ -124,7 +124,7 @@ final class Replies {
       }
       return null;
     }
-    if (form.decodeAcquired(value) instanceof ReadReply.Found found) {
+    if (form.decodeAcquireReply(value) instanceof ReadReply.Found found) {
       return found.entry();
     }
     throw new MalformedReply("its value is invalid");

@@ -47,7 +47,7 @@ final class ScriptArguments {
    * Encodes the load status to store with a lease ({@link dev.paddock.spi.AcquireRequest#note}). A
    * nonzero {@code epoch} and its {@code seq} identify a lease that the request takes over.
    */
-  static byte[] note(long note, long epoch, long seq) {
+  static byte[] loadStatus(long note, long epoch, long seq) {
     byte[] text = new byte[epoch == 0 ? 17 : 43];
     text[0] = 'N';
     Digits.putDecimal(text, 1, 16, note);

@@ -45,7 +45,7 @@ final class ServerClocks {
   private final RedisTransport transport;
   private final Environment environment;
   private final ConcurrentHashMap<Object, ServerClock> clocks = new ConcurrentHashMap<>();
-  private final AtomicBoolean armed = new AtomicBoolean();
+  private final AtomicBoolean timerRunning = new AtomicBoolean();
   private volatile Sample latestSample;
   private volatile boolean closed;
   private volatile Environment.@Nullable Timer timer;
@@ -104,7 +104,7 @@ final class ServerClocks {
       startTimerIfStopped();
     }
     if (clock.nanosSinceLastSample(now) >= SYNC_ON_USE_AFTER_NANOS) {
-      refresh(clock, now);
+      requestServerTime(clock, now);
     }
     return clock;
   }
@@ -135,7 +135,7 @@ final class ServerClocks {
   }
 
   private void startTimerIfStopped() {
-    if (!closed && armed.compareAndSet(false, true)) {
+    if (!closed && timerRunning.compareAndSet(false, true)) {
       schedule();
     }
   }
@@ -146,7 +146,7 @@ final class ServerClocks {
       next = environment.schedule(this::syncClocksInUse, SYNC_PERIOD_NANOS);
     } catch (RejectedExecutionException e) {
       // Skip the periodic clock sync during shutdown, instead of failing the caller's operation.
-      armed.set(false);
+      timerRunning.set(false);
       return;
     }
     timer = next;
@@ -166,7 +166,7 @@ final class ServerClocks {
         any = true;
         clock.used = false;
         if (clock.nanosSinceLastSample(now) >= SYNC_PERIOD_NANOS) {
-          refresh(clock, now);
+          requestServerTime(clock, now);
         }
       }
     }
@@ -175,7 +175,7 @@ final class ServerClocks {
       return;
     }
     timer = null;
-    armed.set(false);
+    timerRunning.set(false);
     for (ServerClock clock : clocks.values()) {
       if (clock.used) {
         startTimerIfStopped();
@@ -184,7 +184,7 @@ final class ServerClocks {
     }
   }
 
-  private void refresh(ServerClock clock, long now) {
+  private void requestServerTime(ServerClock clock, long now) {
     long last = clock.lastRequestNanos.get();
     if (closed || now - last < RETRY_NANOS || !clock.lastRequestNanos.compareAndSet(last, now)) {
       return;
@@ -234,7 +234,7 @@ final class ServerClocks {
       return micros + elapsed - Math.abs(elapsed) * DRIFT_PER_MILLION / 1_000_000;
     }
 
-    Sample orBetter(Sample newer) {
+    Sample chooseBetter(Sample newer) {
       long elapsed = (newer.receivedNanos - receivedNanos) / 1000;
       long drift = Math.abs(elapsed) * DRIFT_PER_MILLION / 1_000_000;
       long earliest = micros + elapsed - drift;
@@ -260,7 +260,7 @@ final class ServerClocks {
     }
 
     void merge(Sample newer) {
-      sample.accumulateAndGet(newer, (known, n) -> known == null ? n : known.orBetter(n));
+      sample.accumulateAndGet(newer, (known, n) -> known == null ? n : known.chooseBetter(n));
       receivedNanos = newer.receivedNanos;
     }
 

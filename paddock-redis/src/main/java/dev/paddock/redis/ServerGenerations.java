@@ -30,7 +30,7 @@ final class ServerGenerations {
   private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
   private static final Pattern SERVER_ID_FIELDS =
       Pattern.compile("(?m)^(?:run_id|master_replid|process):(?!0+$)\\w+");
-  private static final Pattern CLUSTER = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");
+  private static final Pattern CLUSTER_MODE = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");
 
   /** Captures the first slot of a node from its line in CLUSTER NODES. */
   private static final Pattern FIRST_SLOT = Pattern.compile(" (?:dis)?connected (\\d{1,5})");
@@ -55,7 +55,7 @@ final class ServerGenerations {
         .thenCompose(
             info -> {
               boolean denied = info.startsWith("process:");
-              boolean mayBeSharded = denied || CLUSTER.matcher(info).find();
+              boolean mayBeSharded = denied || CLUSTER_MODE.matcher(info).find();
               if (!allShards || !mayBeSharded || generationOf(info) == 0) {
                 return completedFuture(
                     new Generation(generationOf(info), nodesKnown || !mayBeSharded));
@@ -75,7 +75,8 @@ final class ServerGenerations {
   CompletionStage<Boolean> knowsTopology(byte[] key) {
     return knowsNodeOf(key)
         ? completedFuture(true)
-        : readInfo(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
+        : readInfo(key, false)
+            .thenApply(info -> !CLUSTER_MODE.matcher(info).find() || knowsNodeOf(key));
   }
 
   /**

@@ -22,7 +22,7 @@ final class SlotTags {
   private static final byte[] LEASE_KEY_PREFIX = "pdk:{".getBytes(US_ASCII);
   private static final byte[] FENCE_KEY_PREFIX = "pdk:fence:{".getBytes(US_ASCII);
   private static final byte[] AFTER_TAG = "}:".getBytes(US_ASCII);
-  private static final int[] CRC = crcTable();
+  private static final int[] CRC_TABLE = crcTable();
   private static final byte[][] TAGS = tagTable();
 
   private SlotTags() {}
@@ -85,7 +85,7 @@ final class SlotTags {
   private static int crc16(byte[] bytes, int from, int to) {
     int crc = 0;
     for (int i = from; i < to; i++) {
-      crc = ((crc << 8) & 0xffff) ^ CRC[(crc >>> 8) ^ (bytes[i] & 0xff)];
+      crc = ((crc << 8) & 0xffff) ^ CRC_TABLE[(crc >>> 8) ^ (bytes[i] & 0xff)];
     }
     return crc;
   }

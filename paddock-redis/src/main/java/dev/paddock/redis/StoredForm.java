@@ -30,15 +30,15 @@ public final class StoredForm {
   /** The prefix of all of Paddock's keys, except those of cached values. */
   public static final String KEYS = "pdk:";
 
-  private static final Pattern LEASE =
+  private static final Pattern LOCK_KEY =
       Pattern.compile("pdk:lease:\\{[0-9a-z]+}(?::(.*))?", Pattern.DOTALL);
-  private static final Pattern FENCE =
+  private static final Pattern FENCE_KEY =
       Pattern.compile("pdk:fence:\\{[0-9a-z]+}:(.*)", Pattern.DOTALL);
-  private static final Pattern REDLOCK =
+  private static final Pattern REDLOCK_KEY =
       Pattern.compile("pdk:\\{redlock}:(?:l:(.*)|([ce]))", Pattern.DOTALL);
   private static final Pattern INVALIDATION_KEY =
       Pattern.compile("pdk:(?:tag|all):(.*)", Pattern.DOTALL);
-  private static final Pattern FILL_LEASE =
+  private static final Pattern FILL_LEASE_KEY =
       Pattern.compile("pdk:\\{[0-9a-z]+}:(.*)", Pattern.DOTALL);
 
   private StoredForm() {}
@@ -108,20 +108,20 @@ public final class StoredForm {
     if (!text.startsWith(KEYS)) {
       return new StoredKey(Role.OTHER, text);
     }
-    Matcher matcher = REDLOCK.matcher(text);
+    Matcher matcher = REDLOCK_KEY.matcher(text);
     if (matcher.matches()) {
       return matcher.group(1) != null
           ? new StoredKey(Role.REDLOCK_LEASE, matcher.group(1))
           : new StoredKey(
               "c".equals(matcher.group(2)) ? Role.REDLOCK_COUNTERS : Role.REDLOCK_EPOCH, "");
     }
-    matcher = LEASE.matcher(text);
+    matcher = LOCK_KEY.matcher(text);
     if (matcher.matches()) {
       return matcher.group(1) == null
           ? new StoredKey(Role.LEASE_COUNTER, "")
           : new StoredKey(Role.LEASE, matcher.group(1));
     }
-    matcher = FENCE.matcher(text);
+    matcher = FENCE_KEY.matcher(text);
     if (matcher.matches()) {
       return new StoredKey(Role.FENCE, matcher.group(1));
     }
@@ -129,7 +129,7 @@ public final class StoredForm {
     if (matcher.matches()) {
       return new StoredKey(Role.BARRIER, matcher.group(1));
     }
-    matcher = FILL_LEASE.matcher(text);
+    matcher = FILL_LEASE_KEY.matcher(text);
     return matcher.matches()
         ? new StoredKey(Role.FILL_LEASE, matcher.group(1))
         : new StoredKey(Role.OTHER, text);
@@ -266,7 +266,7 @@ public final class StoredForm {
     for (LeaseScript script : LeaseScript.values()) {
       all.put(script.name(), script.text().sha1());
     }
-    all.put("PERMITS", RedisFillStore.PERMITS.sha1());
+    all.put("PERMITS", RedisFillStore.PERMITS_SCRIPT.sha1());
     for (RedlockScript script : RedlockScript.values()) {
       all.put(script.name(), script.text().sha1());
     }

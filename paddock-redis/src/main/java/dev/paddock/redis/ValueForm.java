@@ -49,7 +49,7 @@ enum ValueForm {
     }
 
     @Override
-    ReadReply decodeAcquired(byte[] reply) {
+    ReadReply decodeAcquireReply(byte[] reply) {
       return decode(reply);
     }
 
@@ -108,7 +108,7 @@ enum ValueForm {
     }
 
     @Override
-    ReadReply decodeAcquired(byte[] reply) {
+    ReadReply decodeAcquireReply(byte[] reply) {
       // Skip the first byte, which only distinguishes an empty value from a missing one.
       return new ReadReply.Found(entry(reply, 1, StoredEntry.NO_EPOCH));
     }
@@ -122,7 +122,8 @@ enum ValueForm {
 
     private StoredEntry entry(byte[] bytes, int from, long epoch) {
       byte[] payload = RawValues.wrap(bytes, from, 0);
-      return new StoredEntry(false, false, EntryFormat.MILLIS_MAX, 0, 0, epoch, 0, 0, payload);
+      return new StoredEntry(
+          false, false, EntryFormat.MAX_TIMESTAMP_MILLIS, 0, 0, epoch, 0, 0, payload);
     }
   };
 
@@ -149,7 +150,7 @@ enum ValueForm {
   abstract ReadReply decode(byte[] stored);
 
   /** Decodes the non-empty value part of a GET_OR_ACQUIRE reply. */
-  abstract ReadReply decodeAcquired(byte[] reply);
+  abstract ReadReply decodeAcquireReply(byte[] reply);
 
   /** Decodes the entry that a fill published to its waiters. Returns null if there is none. */
   abstract @Nullable StoredEntry decodeNotification(byte[] message);

@@ -53,7 +53,7 @@ final class ScriptLintTest {
                     COMMON,
                     RULES,
                     LuaScripts.text("permits.lua"),
-                    RedisFillStore.PERMITS),
+                    RedisFillStore.PERMITS_SCRIPT),
                 new Sample(
                     "CHANGE_LOG",
                     COMMON,

@@ -43,7 +43,7 @@ final class ServerClocksTest {
     Sample tight = Sample.of(0, millis(1), 1_000, 1);
     Sample wide = Sample.of(millis(100), millis(180), 101_000, 1);
 
-    assertThat(tight.orBetter(wide)).isSameAs(tight);
+    assertThat(tight.chooseBetter(wide)).isSameAs(tight);
   }
 
   @Test
@@ -51,7 +51,7 @@ final class ServerClocksTest {
     Sample wide = Sample.of(0, millis(80), 1_000, 1);
     Sample tight = Sample.of(millis(100), millis(101), 101_000, 1);
 
-    assertThat(wide.orBetter(tight)).isSameAs(tight);
+    assertThat(wide.chooseBetter(tight)).isSameAs(tight);
   }
 
   @Test
@@ -60,7 +60,7 @@ final class ServerClocksTest {
     // 60 s at 500 ppm either way: 60 ms.
     Sample later = Sample.of(millis(60_000), millis(60_040), 60_001_000, 1);
 
-    assertThat(tight.orBetter(later)).isSameAs(later);
+    assertThat(tight.chooseBetter(later)).isSameAs(later);
   }
 
   @Test
@@ -73,7 +73,7 @@ final class ServerClocksTest {
             ServerClocks.MAX_SAMPLE_AGE_NANOS / 1_000,
             1);
 
-    assertThat(tight.orBetter(later)).isSameAs(later);
+    assertThat(tight.chooseBetter(later)).isSameAs(later);
   }
 
   @Test
@@ -82,8 +82,8 @@ final class ServerClocksTest {
     Sample forward = Sample.of(millis(100), millis(150), 10_000_100_000L + 3_600_000_000L, 1);
     Sample back = Sample.of(millis(100), millis(150), 10_000_100_000L - 3_600_000_000L, 1);
 
-    assertThat(tight.orBetter(forward)).isSameAs(forward);
-    assertThat(tight.orBetter(back)).isSameAs(back);
+    assertThat(tight.chooseBetter(forward)).isSameAs(forward);
+    assertThat(tight.chooseBetter(back)).isSameAs(back);
   }
 
   @Test
@@ -110,7 +110,7 @@ final class ServerClocksTest {
         now += back;
         server += back * rate / 1_000;
         Sample sample = Sample.of(sent, now, answered, 1_000);
-        kept = kept == null ? sample : kept.orBetter(sample);
+        kept = kept == null ? sample : kept.chooseBetter(sample);
 
         long roundTripMicros = (there + back) / 1_000;
         assertThat(Math.abs(kept.microsAt(now) - (long) server))

@@ -50,7 +50,7 @@ final class CNumbers {
 
   /** Implements Lua 5.1's {@code tonumber} without a base. Returns nil for an invalid number. */
   static LuaValue tonumber(LuaString string) {
-    String text = strip(latin1(string));
+    String text = cutAtNulAndTrim(latin1(string));
     String lower = text.toLowerCase(Locale.ROOT);
     String unsigned = lower.startsWith("-") || lower.startsWith("+") ? lower.substring(1) : lower;
     boolean negative = lower.startsWith("-");
@@ -78,7 +78,7 @@ final class CNumbers {
     if (base < 2 || base > 36) {
       throw new LuaError("bad argument #2 to 'tonumber' (base out of range)");
     }
-    String text = strip(latin1(string));
+    String text = cutAtNulAndTrim(latin1(string));
     if (base == 16 && text.regionMatches(true, 0, "0x", 0, 2)) {
       text = text.substring(2);
     }
@@ -89,7 +89,7 @@ final class CNumbers {
     }
   }
 
-  private static String strip(String text) {
+  private static String cutAtNulAndTrim(String text) {
     int from = 0;
     int to = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);
     while (from < to && WHITESPACE.indexOf(text.charAt(from)) >= 0) {

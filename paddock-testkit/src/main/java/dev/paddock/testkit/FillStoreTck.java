@@ -76,7 +76,7 @@ public abstract class FillStoreTck {
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final int RANDOM_HEADER_COUNT = 250;
 
-  private static final int DEADLINE_OFFSET = 61;
+  private static final int LEASE_DEADLINE_OFFSET = 61;
 
   private static final long SEED = Long.getLong("paddock.tck.seed", 1);
 
@@ -183,7 +183,7 @@ public abstract class FillStoreTck {
     assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
     await(store.invalidate(key, 0));
     AcquireReply lease = acquireGranted("a");
-    await(store.fill(new FillRequest(key, owner("a"), entry(lease, randomBytes(3)), tenYears)));
+    await(store.fill(new FillRequest(key, ownerId("a"), entry(lease, randomBytes(3)), tenYears)));
     assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
   }
 
@@ -502,7 +502,10 @@ public abstract class FillStoreTck {
     harness
         .console()
         .command(
-            "SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, zeroPadded(now + 3 * LONG_MILLIS, 16));
+            "SETRANGE",
+            requireLeaseKey(),
+            LEASE_DEADLINE_OFFSET,
+            zeroPadded(now + 3 * LONG_MILLIS, 16));
     AcquireReply second = acquire(requestBy("b"));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -546,7 +549,9 @@ public abstract class FillStoreTck {
     acquireGranted("a");
     assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.DEGRADED);
     long past = store.nowMillis(key) - LONG_MILLIS;
-    harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, zeroPadded(past, 16));
+    harness
+        .console()
+        .command("SETRANGE", requireLeaseKey(), LEASE_DEADLINE_OFFSET, zeroPadded(past, 16));
     AcquireReply next = acquireGranted("c");
     AcquireReply degraded = acquire(requestBy("d").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
@@ -571,7 +576,7 @@ public abstract class FillStoreTck {
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(fill("b", entry(degraded, randomBytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(6);
-    assertThat(leaseOwner()).isEqualTo(owner("a"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
     assertThat(fill("a", entry(holder, randomBytes(7)))).isEqualTo(FillOutcome.SUPERSEDED);
     assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseKey()).isNull();
@@ -615,7 +620,7 @@ public abstract class FillStoreTck {
     StoredEntry second = entry(lease, randomBytes(8));
     assertThat(fill("a", first)).isEqualTo(FillOutcome.STORED);
     assertEqualEntries(readEntry(), first);
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
     assertThat(fill("b", second)).isEqualTo(FillOutcome.STORED);
     assertThat(fill("a", first)).isEqualTo(FillOutcome.INVALIDATED);
     assertEqualEntries(readEntry(), second);
@@ -638,7 +643,7 @@ public abstract class FillStoreTck {
     AcquireReply second = acquireGranted("b");
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
     StoredEntry newer = entry(second, randomBytes(8));
     assertThat(fill("b", newer)).isEqualTo(FillOutcome.STORED);
     assertEqualEntries(readEntry(), newer);
@@ -652,13 +657,13 @@ public abstract class FillStoreTck {
     StoredEntry late = entry(first, randomBytes(9));
     fill("a", late);
     assertThat(fill("a", late)).isEqualTo(FillOutcome.STORED);
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
   public final void fill_afterItsRelease_isStoredLateWithoutANewerOwner() {
     AcquireReply lease = acquireGranted("a");
-    assertThat(await(store.releaseEarly(key, owner("a"), GRACE_MILLIS))).isTrue();
+    assertThat(await(store.releaseEarly(key, ownerId("a"), GRACE_MILLIS))).isTrue();
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
   }
@@ -691,7 +696,7 @@ public abstract class FillStoreTck {
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
     assertThat(fill("b", entry(second, randomBytes(8)))).isEqualTo(FillOutcome.STORED);
   }
 
@@ -716,7 +721,7 @@ public abstract class FillStoreTck {
   public final void fill_underAForeignOwner_neverFreesTheLease() {
     AcquireReply lease = acquireGranted("a");
     fill("somebody else", entry(lease, randomBytes(9)));
-    assertThat(leaseOwner()).isEqualTo(owner("a"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
   }
 
   @Test
@@ -903,13 +908,13 @@ public abstract class FillStoreTck {
     harness.passTime(PAST_SHORT_EXPIRY);
     acquireGranted("b");
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
   public final void extend_releasedLease_isLost() {
     AcquireReply lease = acquireGranted("a");
-    await(store.releaseEarly(key, owner("a"), GRACE_MILLIS));
+    await(store.releaseEarly(key, ownerId("a"), GRACE_MILLIS));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
   }
@@ -941,7 +946,7 @@ public abstract class FillStoreTck {
     await(store.invalidate(key, 0));
     acquire(requestBy("b").epoch(2));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
@@ -986,8 +991,8 @@ public abstract class FillStoreTck {
   @Test
   public final void releaseEarly_leaseOfAnother_isLeftAlone() {
     acquireGranted("a");
-    assertThat(await(store.releaseEarly(key, owner("b"), GRACE_MILLIS))).isFalse();
-    assertThat(leaseOwner()).isEqualTo(owner("a"));
+    assertThat(await(store.releaseEarly(key, ownerId("b"), GRACE_MILLIS))).isFalse();
+    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
   }
 
   @Test
@@ -997,14 +1002,14 @@ public abstract class FillStoreTck {
     assertThat(release("a", 0)).isFalse();
     acquireGranted("b");
     assertThat(release("a", 0)).isFalse();
-    assertThat(leaseOwner()).isEqualTo(owner("b"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
   public final void release_leaseOfAnother_isLeftAlone() {
     acquireGranted("a");
     assertThat(release("b", LONG_MILLIS)).isFalse();
-    assertThat(leaseOwner()).isEqualTo(owner("a"));
+    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
     assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.WAIT);
   }
 
@@ -1049,7 +1054,7 @@ public abstract class FillStoreTck {
   @Test
   public final void release_coolDownLongerThanTheGrace_keepsTheRecordAsLong() {
     acquireGranted("a", SHORT_MILLIS, LONG_MILLIS);
-    assertThat(await(store.release(key, owner("a"), 4 * LONG_MILLIS, LONG_MILLIS))).isTrue();
+    assertThat(await(store.release(key, ownerId("a"), 4 * LONG_MILLIS, LONG_MILLIS))).isTrue();
     assertThat(leaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
   }
 
@@ -1136,12 +1141,13 @@ public abstract class FillStoreTck {
       assertRejected(
           () ->
               store.fill(
-                  new FillRequest(key, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
+                  new FillRequest(key, ownerId("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
       assertRejected(() -> store.put(key, freshEntry(), LONG_MILLIS, LONG_MILLIS));
       assertRejected(() -> store.invalidate(key, 0));
       assertRejected(() -> store.expire(key, 0));
-      assertRejected(() -> store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS));
-      assertRejected(() -> store.release(key, owner("a"), 0, GRACE_MILLIS));
+      assertRejected(
+          () -> store.extend(key, ownerId("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS));
+      assertRejected(() -> store.release(key, ownerId("a"), 0, GRACE_MILLIS));
       assertRejected(() -> store.acquire(requestBy("c").forKey(StoreKey.of("tck:none")).build()));
       assertEqualEntries(readEntry(), entry);
     } finally {
@@ -1226,7 +1232,7 @@ public abstract class FillStoreTck {
     await(store.invalidate(key, 0));
 
     for (String malformed :
-        List.of("", "x", owner("b"), owner("b") + " -1 ? zz 1e9 5", "-".repeat(146))) {
+        List.of("", "x", ownerId("b"), ownerId("b") + " -1 ? zz 1e9 5", "-".repeat(146))) {
       harness.console().command("SET", lease.bytes(), malformed);
       AcquireReply second = acquire(requestBy("c").epoch(4));
       assertThat(second.status()).isEqualTo(Status.GRANTED);
@@ -1260,7 +1266,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(requestBy("a"));
     harness.console().command("APPEND", requireLeaseKey(), " more");
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
-    assertThat(await(store.extend(key, owner("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS)))
+    assertThat(await(store.extend(key, ownerId("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS)))
         .isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(leaseRecord()).endsWith(" more");
     assertThat(fill("a", entry(lease, randomBytes(3)))).isEqualTo(FillOutcome.STORED);
@@ -1381,7 +1387,7 @@ public abstract class FillStoreTck {
           .as(described)
           .isEqualTo(ClusterSlots.of(name));
       StoredEntry entry = entry(lease, randomBytes(9));
-      assertThat(await(store.fill(new FillRequest(each, owner("a"), entry, LONG_MILLIS))))
+      assertThat(await(store.fill(new FillRequest(each, ownerId("a"), entry, LONG_MILLIS))))
           .as(described)
           .isEqualTo(FillOutcome.STORED);
       assertEqualEntries(((ReadReply.Found) await(store.read(each))).entry(), entry);
@@ -1513,7 +1519,8 @@ public abstract class FillStoreTck {
       assertThat(
               await(
                   other.fill(
-                      new FillRequest(key, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS))))
+                      new FillRequest(
+                          key, ownerId("a"), entry(lease, randomBytes(9)), LONG_MILLIS))))
           .isEqualTo(FillOutcome.STORED);
       assertThat(await(other.read(key))).isInstanceOf(ReadReply.Found.class);
       await(other.invalidate(key, 0));
@@ -1670,7 +1677,7 @@ public abstract class FillStoreTck {
     await(
         store.fill(
             new FillRequest(
-                KEY_WITH_CACHE_PREFIX, owner("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
+                KEY_WITH_CACHE_PREFIX, ownerId("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
     await(store.put(KEY_WITH_CACHE_PREFIX, freshEntry(), LONG_MILLIS, LONG_MILLIS));
     await(store.expire(KEY_WITH_CACHE_PREFIX, 0));
     await(store.invalidate(KEY_WITH_CACHE_PREFIX, 0));
@@ -1742,7 +1749,7 @@ public abstract class FillStoreTck {
             lease.seq(),
             1,
             randomBytes(9));
-    assertThat(await(ahead.fill(new FillRequest(key, owner("a"), entry, 2 * LONG_MILLIS))))
+    assertThat(await(ahead.fill(new FillRequest(key, ownerId("a"), entry, 2 * LONG_MILLIS))))
         .isEqualTo(FillOutcome.STORED);
     assertThat(await(behind.acquire(requestBy("b").build())).status()).isEqualTo(Status.HIT);
     assertThat(await(ahead.acquire(requestBy("c").build())).status()).isEqualTo(Status.HIT);
@@ -1818,7 +1825,7 @@ public abstract class FillStoreTck {
     AcquireRequest build() {
       return new AcquireRequest(
           targetKey,
-          owner(ownerName),
+          ownerId(ownerName),
           leaseMillis,
           graceMillis,
           epoch,
@@ -1844,7 +1851,7 @@ public abstract class FillStoreTck {
   }
 
   private FillOutcome fill(String ownerName, StoredEntry entry) {
-    return await(store.fill(new FillRequest(key, owner(ownerName), entry, LONG_MILLIS)));
+    return await(store.fill(new FillRequest(key, ownerId(ownerName), entry, LONG_MILLIS)));
   }
 
   private PutOutcome put(StoredEntry entry) {
@@ -1852,11 +1859,11 @@ public abstract class FillStoreTck {
   }
 
   private boolean release(String ownerName, long coolDownMillis) {
-    return await(store.release(key, owner(ownerName), coolDownMillis, GRACE_MILLIS));
+    return await(store.release(key, ownerId(ownerName), coolDownMillis, GRACE_MILLIS));
   }
 
   private ExtendOutcome extend(String ownerName, AcquireReply lease, long leaseMillis, long grace) {
-    return await(store.extend(key, owner(ownerName), lease.epoch(), leaseMillis, grace));
+    return await(store.extend(key, ownerId(ownerName), lease.epoch(), leaseMillis, grace));
   }
 
   private ReadReply read() {
@@ -1873,7 +1880,7 @@ public abstract class FillStoreTck {
     return harness.await(stage);
   }
 
-  private static String owner(String ownerName) {
+  private static String ownerId(String ownerName) {
     return Sha1.hex(ownerName.getBytes(UTF_8)).substring(0, 32);
   }
 

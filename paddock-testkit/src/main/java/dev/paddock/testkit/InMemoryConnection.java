@@ -295,7 +295,7 @@ final class InMemoryConnection implements RedisTransport {
     private final boolean usesUnshardedPubSub;
     private final Consumer<byte[]> onMessage;
     private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    private volatile boolean ended;
+    private volatile boolean unsubscribed;
 
     Subscription(byte[] channel, boolean usesUnshardedPubSub, Consumer<byte[]> onMessage) {
       this.channel = channel;
@@ -319,7 +319,7 @@ final class InMemoryConnection implements RedisTransport {
 
     @Override
     public boolean isClosed() {
-      return ended || closed;
+      return unsubscribed || closed;
     }
 
     @Override
@@ -345,7 +345,7 @@ final class InMemoryConnection implements RedisTransport {
 
     @Override
     public void close() {
-      ended = true;
+      unsubscribed = true;
       if (channels.remove(this)) {
         server.countCommand("UNSUBSCRIBE");
       }

@@ -57,7 +57,7 @@ public final class InMemoryPaddock implements AutoCloseable {
   private final @Nullable VirtualEnvironment environment;
   private final Environment serverEnvironment;
   private final InMemoryRedis redis;
-  private final AtomicInteger processes = new AtomicInteger();
+  private final AtomicInteger processCount = new AtomicInteger();
   private final List<Paddock> instances = new CopyOnWriteArrayList<>();
   private final Paddock paddock;
 
@@ -120,7 +120,7 @@ public final class InMemoryPaddock implements AutoCloseable {
    * this object.
    */
   public Paddock newProcess() {
-    String client = "process-" + processes.incrementAndGet();
+    String client = "process-" + processCount.incrementAndGet();
     Paddock.Builder builder =
         Paddock.newBuilder().store(storeOn(redis, client)).closeOnShutdown(false);
     Paddock another =

@@ -83,7 +83,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private final RedisKeyspace keyspace = new RedisKeyspace();
   private final ScriptCache scripts = new ScriptCache();
   private final Set<InMemoryConnection> connections = new LinkedHashSet<>();
-  private final Map<String, Long> counts = new TreeMap<>();
+  private final Map<String, Long> countsByCommand = new TreeMap<>();
   private long lastRequestNumber;
   private long lastCommandMicros;
   private String runId;
@@ -381,7 +381,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   public Map<String, Long> commandCounts() {
     lock.lock();
     try {
-      return Map.copyOf(counts);
+      return Map.copyOf(countsByCommand);
     } finally {
       lock.unlock();
     }
@@ -391,7 +391,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   public void resetCommandCounts() {
     lock.lock();
     try {
-      counts.clear();
+      countsByCommand.clear();
     } finally {
       lock.unlock();
     }
@@ -472,7 +472,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         yield "OK";
       }
       default -> {
-        RedisKeyspace.CommandContext call = newCall(null);
+        RedisKeyspace.CommandContext call = newCommandContext(null);
         Object reply = keyspace.execute(call, words);
         messages.addAll(call.published);
         yield reply;
@@ -495,7 +495,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return lastCommandMicros;
   }
 
-  private RedisKeyspace.CommandContext newCall(byte @Nullable [][] declaredKeys) {
+  private RedisKeyspace.CommandContext newCommandContext(byte @Nullable [][] declaredKeys) {
     return new RedisKeyspace.CommandContext(
         nextCommandMicros(),
         outOfMemory,
@@ -524,7 +524,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       }
     }
     scripts.add(script);
-    RedisKeyspace.CommandContext call = newCall(keys);
+    RedisKeyspace.CommandContext call = newCommandContext(keys);
     try {
       return LuaScripts.run(
           script.compiled(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
@@ -566,7 +566,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   Command evalCommand(byte[] script) {
-    byte[] copy = ScriptCache.stableCopy(script);
+    byte[] copy = ScriptCache.sharedCopy(script);
     return new Command(
         "EVAL",
         () -> ScriptCache.text(copy),
@@ -632,7 +632,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   void countCommand(String name) {
     lock.lock();
     try {
-      counts.merge(name, 1L, Long::sum);
+      countsByCommand.merge(name, 1L, Long::sum);
     } finally {
       lock.unlock();
     }

@@ -144,7 +144,7 @@ final class LuaScripts {
     try {
       return toReply(new LuaClosure(script, env).call());
     } catch (LuaError e) {
-      LuaValue thrown = message(e);
+      LuaValue thrown = thrownValue(e);
       String message = isError(thrown) ? thrown.get(ERR).tojstring() : "ERR " + thrown.tojstring();
       throw new RedisReplyException(message + " script: " + sha1 + ", on @user_script.");
     } finally {
@@ -200,13 +200,13 @@ final class LuaScripts {
         "call",
         function(
             args -> {
-              LuaValue reply = execute(args);
+              LuaValue reply = executeCommand(args);
               if (isError(reply)) {
                 throw new LuaError(reply);
               }
               return reply;
             }));
-    library.set("pcall", function(LuaScripts::execute));
+    library.set("pcall", function(LuaScripts::executeCommand));
     library.set("error_reply", function(args -> singleFieldTable(ERR, args)));
     library.set("status_reply", function(args -> singleFieldTable(OK, args)));
     library.set("sha1hex", function(args -> LuaString.valueOf(Sha1.hex(bytes(args.arg(1))))));
@@ -227,22 +227,22 @@ final class LuaScripts {
     return table;
   }
 
-  private static LuaValue execute(Varargs args) {
+  private static LuaValue executeCommand(Varargs args) {
     if (args.narg() == 0) {
-      return error("ERR Please specify at least one argument for this redis.call() call");
+      return errorTable("ERR Please specify at least one argument for this redis.call() call");
     }
     byte[][] words = new byte[args.narg()][];
     for (int i = 0; i < words.length; i++) {
       LuaValue word = args.arg(i + 1);
       if (word.type() != LuaValue.TSTRING && word.type() != LuaValue.TNUMBER) {
-        return error("ERR Lua redis lib command arguments must be strings or integers");
+        return errorTable("ERR Lua redis lib command arguments must be strings or integers");
       }
       words[i] = bytes(word);
     }
     try {
       return toLua(COMMAND_EXECUTOR.get().apply(words));
     } catch (RedisReplyException e) {
-      return error(String.valueOf(e.getMessage()));
+      return errorTable(String.valueOf(e.getMessage()));
     }
   }
 
@@ -250,7 +250,7 @@ final class LuaScripts {
     return reply.istable() && !reply.get(ERR).isnil();
   }
 
-  private static LuaTable error(String message) {
+  private static LuaTable errorTable(String message) {
     LuaTable table = new LuaTable();
     table.set(ERR, LuaString.valueOf(message));
     return table;
@@ -347,12 +347,12 @@ final class LuaScripts {
     try {
       return LuaValue.varargsOf(LuaValue.TRUE, args.checkvalue(1).invoke(args.subargs(2)));
     } catch (LuaError e) {
-      LuaValue message = message(e);
+      LuaValue message = thrownValue(e);
       return LuaValue.varargsOf(LuaValue.FALSE, isError(message) ? message.get(ERR) : message);
     }
   }
 
-  private static LuaValue message(LuaError error) {
+  private static LuaValue thrownValue(LuaError error) {
     LuaValue thrown = error.getMessageObject();
     return thrown == null ? LuaString.valueOf(String.valueOf(error.getMessage())) : thrown;
   }

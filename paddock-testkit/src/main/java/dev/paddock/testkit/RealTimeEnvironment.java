@@ -27,9 +27,9 @@ import java.util.concurrent.TimeUnit;
 public final class RealTimeEnvironment implements Environment {
   private final SecureRandom random = new SecureRandom();
   private final ScheduledThreadPoolExecutor timers =
-      new ScheduledThreadPoolExecutor(1, daemons("paddock-test-timer"));
+      new ScheduledThreadPoolExecutor(1, daemonThreads("paddock-test-timer"));
   private final ExecutorService executor =
-      Executors.newCachedThreadPool(daemons("paddock-test-worker"));
+      Executors.newCachedThreadPool(daemonThreads("paddock-test-worker"));
 
   private RealTimeEnvironment() {
     timers.setRemoveOnCancelPolicy(true);
@@ -41,7 +41,7 @@ public final class RealTimeEnvironment implements Environment {
     return new RealTimeEnvironment();
   }
 
-  private static ThreadFactory daemons(String name) {
+  private static ThreadFactory daemonThreads(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);

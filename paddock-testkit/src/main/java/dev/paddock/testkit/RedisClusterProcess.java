@@ -50,7 +50,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   private static final int BUS_PORT_OFFSET = 10_000;
 
   private static final int PORT_MIN = 12_000;
-  private static final int PORT_END = 22_000;
+  private static final int PORT_MAX_EXCLUSIVE = 22_000;
   private static final int MAX_PORT_ATTEMPTS = 200;
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -104,7 +104,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   /** Returns a free port whose cluster bus port is free too. */
   private static int freePort(SplittableRandom random) {
     for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
-      int port = random.nextInt(PORT_MIN, PORT_END);
+      int port = random.nextInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
       if (isFree(port) && isFree(port + BUS_PORT_OFFSET)) {
         return port;
       }

@@ -151,7 +151,7 @@ final class RedisKeyspace {
     /** The last snapshot of this key, which is reused until the next write to any key. */
     private @Nullable KeyState cachedState;
 
-    private long cachedAtWrite;
+    private long cachedAtWriteCount;
 
     Entry(Object value) {
       this.value = value;
@@ -188,7 +188,7 @@ final class RedisKeyspace {
         "PEXPIREAT", new Command(-3, Access.WRITE, false, (s, c, w) -> s.expire(c, w, 1, true)));
     all.put("PERSIST", new Command(2, Access.WRITE, false, RedisKeyspace::persist));
 
-    all.put("GET", new Command(2, Access.READ, false, (s, c, w) -> s.string(c, w[1])));
+    all.put("GET", new Command(2, Access.READ, false, (s, c, w) -> s.getString(c, w[1])));
     all.put("MGET", new Command(-2, Access.READ, true, RedisKeyspace::mget));
     all.put("STRLEN", new Command(2, Access.READ, false, (s, c, w) -> s.strlen(c, w)));
     all.put("GETRANGE", new Command(4, Access.READ, false, RedisKeyspace::getRange));
@@ -210,13 +210,13 @@ final class RedisKeyspace {
     return Map.copyOf(all);
   }
 
-  private static @Nullable Command command(String name) {
+  private static @Nullable Command findCommand(String name) {
     Command command = COMMANDS.get(name);
     return command == null ? COMMANDS.get(name.toUpperCase(Locale.ROOT)) : command;
   }
 
   @Nullable Object execute(CommandContext call, byte[][] words) {
-    Command command = command(new String(words[0], UTF_8));
+    Command command = findCommand(new String(words[0], UTF_8));
     if (command == null) {
       String name = new String(words[0], UTF_8);
       throw error(
@@ -235,7 +235,7 @@ final class RedisKeyspace {
     if (command.access == Access.READ
         || ((command.access == Access.WRITE || command.access == Access.DENY_OOM)
             && words.length > 1)) {
-      checkDeclared(call, words, command.multiKey);
+      checkKeysDeclared(call, words, command.multiKey);
     }
     if (command.access == Access.WRITE || command.access == Access.DENY_OOM) {
       if (call.readOnly) {
@@ -250,7 +250,7 @@ final class RedisKeyspace {
     return command.handler.run(this, call, words);
   }
 
-  private static void checkDeclared(CommandContext call, byte[][] words, boolean all) {
+  private static void checkKeysDeclared(CommandContext call, byte[][] words, boolean all) {
     byte[][] declaredKeys = call.declaredKeys;
     if (declaredKeys == null) {
       return;
@@ -301,7 +301,7 @@ final class RedisKeyspace {
           Entry own =
               new Entry(
                   entry.value instanceof Map<?, ?>
-                      ? new LinkedHashMap<>(hash(entry))
+                      ? new LinkedHashMap<>(getHash(entry))
                       : entry.value);
           own.expiresAtMillis = entry.expiresAtMillis;
           entries.put(key, own);
@@ -328,7 +328,7 @@ final class RedisKeyspace {
     long ttlMillis =
         entry.expiresAtMillis == NO_EXPIRY ? NO_EXPIRY : entry.expiresAtMillis - nowMillis;
     KeyState cachedState = entry.cachedState;
-    if (cachedState == null || entry.cachedAtWrite != writeCount) {
+    if (cachedState == null || entry.cachedAtWriteCount != writeCount) {
       cachedState = state(entry);
     } else if (cachedState.ttlMillis() == ttlMillis) {
       return cachedState;
@@ -336,14 +336,14 @@ final class RedisKeyspace {
     cachedState =
         new KeyState(cachedState.type(), cachedState.string(), cachedState.fields(), ttlMillis);
     entry.cachedState = cachedState;
-    entry.cachedAtWrite = writeCount;
+    entry.cachedAtWriteCount = writeCount;
     return cachedState;
   }
 
   private static KeyState state(Entry entry) {
     Map<String, String> fields = new LinkedHashMap<>();
     if (entry.value instanceof Map<?, ?>) {
-      hash(entry)
+      getHash(entry)
           .forEach(
               (field, value) ->
                   fields.put(new String(field.bytes(), ISO_8859_1), new String(value, ISO_8859_1)));
@@ -471,7 +471,7 @@ final class RedisKeyspace {
     return 1L;
   }
 
-  private byte @Nullable [] string(CommandContext call, byte[] key) {
+  private byte @Nullable [] getString(CommandContext call, byte[] key) {
     Entry entry = find(call, key);
     if (entry == null) {
       return null;
@@ -493,14 +493,14 @@ final class RedisKeyspace {
   }
 
   private Object strlen(CommandContext call, byte[][] words) {
-    byte[] value = string(call, words[1]);
+    byte[] value = getString(call, words[1]);
     return value == null ? 0L : (long) value.length;
   }
 
   private static Object getRange(RedisKeyspace space, CommandContext call, byte[][] words) {
     long start = parseInteger(words[2]);
     long end = parseInteger(words[3]);
-    byte[] value = space.string(call, words[1]);
+    byte[] value = space.getString(call, words[1]);
     if (value == null || (start < 0 && end < 0 && start > end)) {
       return new byte[0];
     }
@@ -529,7 +529,7 @@ final class RedisKeyspace {
           if (++i == words.length || expiresAt != NO_EXPIRY) {
             throw error(SYNTAX_ERROR);
           }
-          expiresAt = expiry(call, option, parseInteger(words[i]));
+          expiresAt = toExpiryMillis(call, option, parseInteger(words[i]));
         }
         default -> throw error(SYNTAX_ERROR);
       }
@@ -537,7 +537,7 @@ final class RedisKeyspace {
     if ((onlyNew && onlyOld) || (keepTtl && expiresAt != NO_EXPIRY)) {
       throw error(SYNTAX_ERROR);
     }
-    byte[] before = get ? space.string(call, words[1]) : null;
+    byte[] before = get ? space.getString(call, words[1]) : null;
     Entry old = space.find(call, words[1]);
     if ((onlyNew && old != null) || (onlyOld && old == null)) {
       return before;
@@ -548,7 +548,7 @@ final class RedisKeyspace {
     return get ? before : "OK";
   }
 
-  private static long expiry(CommandContext call, String option, long value) {
+  private static long toExpiryMillis(CommandContext call, String option, long value) {
     String invalid = "ERR invalid expire time in 'set' command";
     if (value <= 0) {
       throw error(invalid);
@@ -566,7 +566,7 @@ final class RedisKeyspace {
     if (offset < 0) {
       throw error("ERR offset is out of range");
     }
-    byte[] value = space.string(call, words[1]);
+    byte[] value = space.getString(call, words[1]);
     byte[] piece = words[3];
     if (piece.length == 0) {
       return value == null ? 0L : (long) value.length;
@@ -578,32 +578,32 @@ final class RedisKeyspace {
     byte[] result =
         value == null ? new byte[length] : Arrays.copyOf(value, Math.max(value.length, length));
     System.arraycopy(piece, 0, result, (int) offset, piece.length);
-    space.replace(call, words[1], result);
+    space.setKeepingTtl(call, words[1], result);
     return (long) result.length;
   }
 
   private static Object append(RedisKeyspace space, CommandContext call, byte[][] words) {
-    byte[] value = space.string(call, words[1]);
+    byte[] value = space.getString(call, words[1]);
     byte[] before = value == null ? new byte[0] : value;
     byte[] result = Arrays.copyOf(before, before.length + words[2].length);
     System.arraycopy(words[2], 0, result, before.length, words[2].length);
-    space.replace(call, words[1], result);
+    space.setKeepingTtl(call, words[1], result);
     return (long) result.length;
   }
 
   private static Object incr(RedisKeyspace space, CommandContext call, byte[][] words) {
     long by = words.length == 3 ? parseInteger(words[2]) : 1;
-    byte[] value = space.string(call, words[1]);
+    byte[] value = space.getString(call, words[1]);
     try {
       long result = Math.addExact(value == null ? 0 : parseInteger(value), by);
-      space.replace(call, words[1], ascii(Long.toString(result)));
+      space.setKeepingTtl(call, words[1], ascii(Long.toString(result)));
       return result;
     } catch (ArithmeticException e) {
       throw error("ERR increment or decrement would overflow");
     }
   }
 
-  private void replace(CommandContext call, byte[] key, byte[] value) {
+  private void setKeepingTtl(CommandContext call, byte[] key, byte[] value) {
     Entry entry = find(call, key);
     if (entry == null) {
       entries.put(call.toStoreKey(key), new Entry(value));
@@ -613,12 +613,12 @@ final class RedisKeyspace {
   }
 
   private static @Nullable Object hget(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     return hash == null ? null : hash.get(StoreKey.of(words[2]));
   }
 
   private static Object hmget(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     List<@Nullable Object> all = list();
     for (int i = 2; i < words.length; i++) {
       all.add(hash == null ? null : hash.get(StoreKey.of(words[i])));
@@ -627,7 +627,7 @@ final class RedisKeyspace {
   }
 
   private static Object hgetall(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     List<@Nullable Object> all = list();
     if (hash != null) {
       hash.forEach(
@@ -640,12 +640,12 @@ final class RedisKeyspace {
   }
 
   private static Object hexists(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     return hash != null && hash.containsKey(StoreKey.of(words[2])) ? 1L : 0L;
   }
 
   private static Object hlen(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     return hash == null ? 0L : (long) hash.size();
   }
 
@@ -653,7 +653,7 @@ final class RedisKeyspace {
     if (words.length % 2 != 0) {
       throw error("ERR wrong number of arguments for 'hset' command");
     }
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     if (hash == null) {
       hash = new LinkedHashMap<>();
       space.entries.put(call.toStoreKey(words[1]), new Entry(hash));
@@ -667,7 +667,7 @@ final class RedisKeyspace {
 
   private static Object hincrby(RedisKeyspace space, CommandContext call, byte[][] words) {
     long by = parseInteger(words[3]);
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     byte[] value = hash == null ? null : hash.get(StoreKey.of(words[2]));
     long before = 0;
     if (value != null) {
@@ -692,7 +692,7 @@ final class RedisKeyspace {
   }
 
   private static Object hdel(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
+    Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     if (hash == null) {
       return 0L;
     }
@@ -723,7 +723,7 @@ final class RedisKeyspace {
     return (long) all.size();
   }
 
-  private @Nullable Map<StoreKey, byte[]> hash(CommandContext call, byte[] key) {
+  private @Nullable Map<StoreKey, byte[]> getHash(CommandContext call, byte[] key) {
     Entry entry = find(call, key);
     if (entry == null) {
       return null;
@@ -731,12 +731,12 @@ final class RedisKeyspace {
     if (!(entry.value instanceof Map)) {
       throw error(WRONG_TYPE);
     }
-    return hash(entry);
+    return getHash(entry);
   }
 
   // The cast is safe, because every Map that an entry holds has this type.
   @SuppressWarnings("unchecked")
-  private static Map<StoreKey, byte[]> hash(Entry entry) {
+  private static Map<StoreKey, byte[]> getHash(Entry entry) {
     return (Map<StoreKey, byte[]>) entry.value;
   }
 

@@ -90,10 +90,10 @@ public final class RedisServerHarness implements FillStoreHarness {
 
   private long serverMicros() {
     List<?> time = (List<?>) requireNonNull(console.command("TIME"), "TIME");
-    return number(time.get(0)) * 1_000_000 + number(time.get(1));
+    return parseNumber(time.get(0)) * 1_000_000 + parseNumber(time.get(1));
   }
 
-  private static long number(@Nullable Object digits) {
+  private static long parseNumber(@Nullable Object digits) {
     byte[] bytes = (byte[]) requireNonNull(digits, "digits");
     return Long.parseLong(new String(bytes, US_ASCII));
   }

@@ -273,7 +273,7 @@ public final class RedisServerProcess implements AutoCloseable {
     signal("STOP");
     Path state = Paths.get("/proc", Long.toString(pid()), "stat");
     long start = System.nanoTime();
-    while (Files.exists(state) && !isStopped(state)) {
+    while (Files.exists(state) && !isPaused(state)) {
       if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
         throw new IllegalStateException("process " + pid() + " did not pause");
       }
@@ -281,7 +281,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private static boolean isStopped(Path state) {
+  private static boolean isPaused(Path state) {
     try {
       // The format is "pid (name) T ...". Search from the end, because the name may contain ")".
       String text = Files.readString(state, UTF_8);
@@ -324,7 +324,7 @@ public final class RedisServerProcess implements AutoCloseable {
       // Retry the launch, because lingering connections may keep the port in use for a moment.
       for (int attempt = 1; !launch(port); attempt++) {
         if (attempt == MAX_START_ATTEMPTS) {
-          throw failure("failed to restart on port " + port);
+          throw startupFailure("failed to restart on port " + port);
         }
       }
     } finally {
@@ -363,7 +363,7 @@ public final class RedisServerProcess implements AutoCloseable {
           return;
         }
       }
-      throw failure("failed to start");
+      throw startupFailure("failed to start");
     } finally {
       lock.unlock();
     }
@@ -380,13 +380,14 @@ public final class RedisServerProcess implements AutoCloseable {
   /** Starts the process. Returns false if it exits, for example because the port was taken. */
   private boolean launch(int onPort) {
     List<String> command = new ArrayList<>(program);
-    command.addAll(sentinelConfiguration == null ? options(onPort) : sentinelArguments(onPort));
+    command.addAll(
+        sentinelConfiguration == null ? serverArguments(onPort) : sentinelArguments(onPort));
     Process started;
     try {
       started =
           new ProcessBuilder(command)
               .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()))
               .start();
     } catch (IOException e) {
       throw new IllegalStateException("can't run " + String.join(" ", program), e);
@@ -399,14 +400,14 @@ public final class RedisServerProcess implements AutoCloseable {
       }
       if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
         terminate(false);
-        throw failure("started but does not respond");
+        throw startupFailure("started but does not respond");
       }
       sleepPollInterval();
     }
     return false;
   }
 
-  private List<String> options(int onPort) {
+  private List<String> serverArguments(int onPort) {
     List<String> options = new ArrayList<>();
     options.addAll(Arrays.asList("--port", Integer.toString(onPort), "--bind", "127.0.0.1"));
     options.addAll(Arrays.asList("--save", "", "--appendonly", "no", "--daemonize", "no"));
@@ -474,12 +475,12 @@ public final class RedisServerProcess implements AutoCloseable {
         // process may just have exited.
         trySignal("CONT", running.pid());
         running.destroy();
-        if (waitFor(running)) {
+        if (awaitExit(running)) {
           return;
         }
       }
       running.destroyForcibly();
-      if (!waitFor(running)) {
+      if (!awaitExit(running)) {
         throw new IllegalStateException("process " + running.pid() + " did not exit");
       }
     } finally {
@@ -487,7 +488,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private static boolean waitFor(Process ending) {
+  private static boolean awaitExit(Process ending) {
     boolean interrupted = false;
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_TIMEOUT_SECONDS);
     try {
@@ -520,7 +521,7 @@ public final class RedisServerProcess implements AutoCloseable {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      return waitFor(kill) && kill.exitValue() == 0;
+      return awaitExit(kill) && kill.exitValue() == 0;
     } catch (IOException e) {
       throw new IllegalStateException("can't run kill", e);
     }
@@ -534,14 +535,14 @@ public final class RedisServerProcess implements AutoCloseable {
     deleteFolder();
   }
 
-  private Path log() {
+  private Path logFile() {
     return folder.resolve("log");
   }
 
-  private IllegalStateException failure(String what) {
+  private IllegalStateException startupFailure(String what) {
     String log;
     try {
-      log = Files.readString(log(), UTF_8);
+      log = Files.readString(logFile(), UTF_8);
     } catch (IOException e) {
       log = e.toString();
     }

@@ -99,7 +99,7 @@ final class ScriptCache {
   }
 
   /** Returns a copy of the script's bytes, reusing the cached copy if there is one. */
-  static byte[] stableCopy(byte[] script) {
+  static byte[] sharedCopy(byte[] script) {
     Script compiled = COMPILED.get(new ScriptBytes(script));
     return compiled == null ? script.clone() : compiled.bytes;
   }

@@ -106,11 +106,11 @@ public final class SentinelGroup implements AutoCloseable {
           "a Sentinel to know all others",
           () ->
               sentinel.console().text("SENTINEL", "CKQUORUM", NAME).startsWith("OK 3 ")
-                  && replicasKnown(sentinel) == REPLICAS);
+                  && knownReplicaCount(sentinel) == REPLICAS);
     }
   }
 
-  private static int replicasKnown(RedisServerProcess sentinel) {
+  private static int knownReplicaCount(RedisServerProcess sentinel) {
     return ((List<?>)
             requireNonNull(sentinel.console().command("SENTINEL", "REPLICAS", NAME), "REPLICAS"))
         .size();
@@ -205,12 +205,12 @@ public final class SentinelGroup implements AutoCloseable {
         "a new primary",
         () -> {
           int port = primaryPort(sentinels.get(0));
-          return port != old.port() && ReplicationInfo.of(byPort(port)).primary();
+          return port != old.port() && ReplicationInfo.of(serverOnPort(port)).primary();
         });
     return primary();
   }
 
-  private RedisServerProcess byPort(int port) {
+  private RedisServerProcess serverOnPort(int port) {
     return servers.stream().filter(each -> each.port() == port).findFirst().orElseThrow();
   }
 

@@ -77,7 +77,7 @@ public final class ServerClocks {
       """;
 
   /** A shell script that preloads {@link #LIBRARY}. A server's clock offset survives a restart. */
-  private static final String WRAPPER =
+  private static final String WRAPPER_SCRIPT =
       """
       #!/bin/sh
       port=
@@ -136,7 +136,8 @@ public final class ServerClocks {
             "gcc can't compile the library that moves a server's clock");
       }
       Path wrapper =
-          writeScript(folder.resolve("wrapper"), WRAPPER.replace("FOLDER", folder.toString()));
+          writeScript(
+              folder.resolve("wrapper"), WRAPPER_SCRIPT.replace("FOLDER", folder.toString()));
       return new ServerClocks(folder, wrapper);
     } catch (IOException e) {
       throw new IllegalStateException(

@@ -78,8 +78,8 @@ public enum ServerRelease {
     return switch (this) {
       case REDIS_7_0 -> RedisServerProcess.bundled();
       case REDIS_6_2 -> findRedis62();
-      case REDIS_8 -> findInstalled("redis-8");
-      case VALKEY_8 -> findInstalled("valkey-8");
+      case REDIS_8 -> findOrSkipTest("redis-8");
+      case VALKEY_8 -> findOrSkipTest("valkey-8");
     };
   }
 
@@ -108,7 +108,7 @@ public enum ServerRelease {
     return abort("no redis-server 6.2 for " + os + " on " + arch);
   }
 
-  private static Path findInstalled(String name) {
+  private static Path findOrSkipTest(String name) {
     String folder = System.getenv("PADDOCK_SERVERS");
     Path file = Path.of(folder == null ? "target/servers" : folder, name).toAbsolutePath();
     return Files.isExecutable(file)

@@ -60,7 +60,7 @@ public final class VirtualEnvironment implements Environment {
   private final long seed;
   private final long nanoOrigin;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition submitted = lock.newCondition();
+  private final Condition workSubmitted = lock.newCondition();
   private final Executor executor = this::submit;
 
   // The following fields are guarded by the lock.
@@ -69,7 +69,7 @@ public final class VirtualEnvironment implements Environment {
   private final TreeSet<PendingTimer> timers = new TreeSet<>();
   private long elapsedNanos;
   private long wallOffsetMillis;
-  private long timerCount;
+  private long nextTimerNumber;
   private @Nullable Thread driver;
 
   /**
@@ -148,9 +148,10 @@ public final class VirtualEnvironment implements Environment {
     lock.lock();
     try {
       long due = elapsedNanos + Math.max(0, delayNanos);
-      PendingTimer timer = new PendingTimer(due < 0 ? Long.MAX_VALUE : due, timerCount++, task);
+      PendingTimer timer =
+          new PendingTimer(due < 0 ? Long.MAX_VALUE : due, nextTimerNumber++, task);
       timers.add(timer);
-      submitted.signalAll();
+      workSubmitted.signalAll();
       return () -> cancel(timer);
     } finally {
       lock.unlock();
@@ -176,7 +177,7 @@ public final class VirtualEnvironment implements Environment {
     lock.lock();
     try {
       tasks.add(task);
-      submitted.signalAll();
+      workSubmitted.signalAll();
     } finally {
       lock.unlock();
     }
@@ -250,7 +251,7 @@ public final class VirtualEnvironment implements Environment {
       do {
         drain(() -> false);
       } while (moveToNextTimer(end));
-      moveTo(end);
+      moveClockTo(end);
     } finally {
       endDriving();
     }
@@ -324,8 +325,8 @@ public final class VirtualEnvironment implements Environment {
     lock.lock();
     try {
       long left = POLL_NANOS;
-      while (left > 0 && !isReady()) {
-        left = submitted.awaitNanos(left);
+      while (left > 0 && !hasReadyWork()) {
+        left = workSubmitted.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -335,7 +336,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  private boolean isReady() {
+  private boolean hasReadyWork() {
     return !tasks.isEmpty() || (!timers.isEmpty() && timers.first().dueNanos <= elapsedNanos);
   }
 
@@ -409,7 +410,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  private void moveTo(long end) {
+  private void moveClockTo(long end) {
     lock.lock();
     try {
       elapsedNanos = end;

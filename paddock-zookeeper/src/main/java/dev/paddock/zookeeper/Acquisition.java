@@ -32,7 +32,7 @@ final class Acquisition {
   private final Runnable onExpiry;
   private final ReentrantLock lock = new ReentrantLock();
   private final List<Consumer<LossWatch.Signal>> lossWatchers = new ArrayList<>();
-  private final AtomicBoolean retryScheduled = new AtomicBoolean();
+  private final AtomicBoolean releaseRetryScheduled = new AtomicBoolean();
   private boolean held;
   private boolean hasEnded;
   private long token;
@@ -53,8 +53,8 @@ final class Acquisition {
     this.onExpiry = () -> onExpiry.accept(this);
   }
 
-  AtomicBoolean retryScheduled() {
-    return retryScheduled;
+  AtomicBoolean releaseRetryScheduled() {
+    return releaseRetryScheduled;
   }
 
   String name() {
@@ -153,7 +153,7 @@ final class Acquisition {
   }
 
   /** Returns the time until the lease expires, or 0 if it is not held. */
-  long leftNanos() {
+  long remainingNanos() {
     lock.lock();
     try {
       return held && !hasEnded ? Math.max(0, expiryNanos - environment.nanoTime()) : 0;

@@ -18,8 +18,8 @@ import org.apache.zookeeper.client.ZKClientConfig;
 /** A client that can disconnect without closing its session, so that its locks stay held. */
 @SuppressWarnings("try") // ZooKeeper.close() declares InterruptedException.
 final class DetachableZooKeeper extends ZooKeeper {
-  private static final int MAX_TRIES = 50;
-  private static final int PAUSE_MILLIS = 100;
+  private static final int MAX_DETACH_ATTEMPTS = 50;
+  private static final int THREAD_STOP_WAIT_MILLIS = 100;
 
   private DetachableZooKeeper(
       String servers, int sessionTimeout, Watcher watcher, boolean readOnly, ZKClientConfig config)
@@ -40,13 +40,13 @@ final class DetachableZooKeeper extends ZooKeeper {
     register(event -> {});
     boolean interrupted = false;
     boolean gone = false;
-    for (int i = 0; i < MAX_TRIES && !gone; i++) {
+    for (int i = 0; i < MAX_DETACH_ATTEMPTS && !gone; i++) {
       // Mark the session as expired in this client only, and repeat that until its threads stop. A
       // send thread that has just connected can overwrite the client's closed state and keep
       // running. Calling disconnect() instead would wait for that thread forever.
       getTestable().injectSessionExpiration();
       try {
-        gone = awaitThreadsStopped(PAUSE_MILLIS);
+        gone = awaitThreadsStopped(THREAD_STOP_WAIT_MILLIS);
       } catch (InterruptedException e) {
         interrupted = true;
       }
@@ -68,7 +68,7 @@ final class DetachableZooKeeper extends ZooKeeper {
   static final class Factory implements ZookeeperFactory {
     private final ReentrantLock lock = new ReentrantLock();
     private final Set<DetachableZooKeeper> clients = new HashSet<>();
-    private boolean ended;
+    private boolean closed;
 
     /**
      * Returns whether Curator got a client from this factory. The result is false if the
@@ -88,7 +88,7 @@ final class DetachableZooKeeper extends ZooKeeper {
       List<DetachableZooKeeper> left;
       lock.lock();
       try {
-        ended = true;
+        closed = true;
         left = List.copyOf(clients);
         clients.clear();
       } finally {
@@ -118,7 +118,7 @@ final class DetachableZooKeeper extends ZooKeeper {
       // It is safe to create the client under the lock, because its constructor does not wait.
       lock.lock();
       try {
-        if (ended) {
+        if (closed) {
           throw new IllegalStateException("the lease store on ZooKeeper is closed");
         }
         DetachableZooKeeper client =

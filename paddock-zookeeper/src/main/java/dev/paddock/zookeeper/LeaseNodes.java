@@ -73,7 +73,7 @@ final class LeaseNodes {
     return text.toString();
   }
 
-  static byte[] data(String owner, long leaseMillis, String holder) {
+  static byte[] encodeData(String owner, long leaseMillis, String holder) {
     return (owner + " " + leaseMillis + (holder.isEmpty() ? "" : " " + holder)).getBytes(UTF_8);
   }
 

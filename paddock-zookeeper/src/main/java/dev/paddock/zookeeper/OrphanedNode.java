@@ -17,7 +17,7 @@ import org.apache.zookeeper.ZooKeeper;
  * down.
  */
 final class OrphanedNode {
-  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LeaseNodes nodes;
   private final Acquisition lease;
@@ -38,7 +38,7 @@ final class OrphanedNode {
     current.whenComplete(
         (deleted, error) -> {
           if (error != null) {
-            deleteAfter(RETRY_NANOS);
+            deleteAfter(RETRY_DELAY_NANOS);
           }
         });
     if (current == mine) {
@@ -61,15 +61,18 @@ final class OrphanedNode {
               && lease.session().owns(stat)
               && LeaseNodes.parseOwner(Session.Node.of(data, stat).text()).equals(lease.owner())) {
             handle.delete(
-                path, stat.getVersion(), (outcome, deleted, none) -> finish(outcome, result), null);
+                path,
+                stat.getVersion(),
+                (outcome, deleted, none) -> completeDelete(outcome, result),
+                null);
           } else {
-            finish(code, result);
+            completeDelete(code, result);
           }
         },
         null);
   }
 
-  private static void finish(int code, CompletableFuture<Boolean> result) {
+  private static void completeDelete(int code, CompletableFuture<Boolean> result) {
     if (code == Code.CONNECTIONLOSS.intValue() || code == Code.SESSIONMOVED.intValue()) {
       result.completeExceptionally(KeeperException.create(Code.get(code)));
     } else {

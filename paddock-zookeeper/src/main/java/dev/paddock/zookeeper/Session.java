@@ -136,7 +136,7 @@ final class Session {
   private <T> WriteResult<T> recordWrite(T value, long sentNanos) {
     lock.lock();
     try {
-      return new WriteResult<>(value, expiryTracker.onWrite(sentNanos));
+      return new WriteResult<>(value, expiryTracker.recordWrite(sentNanos));
     } finally {
       lock.unlock();
     }

@@ -47,7 +47,7 @@ final class SessionExpiryTracker {
   }
 
   /** Records a successful write, and returns the earliest time at which the session can expire. */
-  long onWrite(long sentNanos) {
+  long recordWrite(long sentNanos) {
     while (!requestTimes.isEmpty() && sentNanos - requestTimes.getFirst() >= timeoutNanos / 4) {
       long heard = requestTimes.removeFirst();
       if (heard - leaderContactNanos > 0) {

@@ -191,7 +191,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     try {
       create =
           nodes.createRequest(
-              name, LeaseNodes.data(request.owner(), request.leaseMillis(), request.holder()));
+              name,
+              LeaseNodes.encodeData(request.owner(), request.leaseMillis(), request.holder()));
     } catch (Exception e) {
       return failed(new StoreException("ACQUIRE of the lease " + name + " failed", e, false));
     }
@@ -476,19 +477,19 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   /** Schedules a release. Nodes have no TTL, so this store retries even if LeaseLock gives up. */
   private void scheduleRelease(Acquisition own) {
-    if (closed.get() || !own.retryScheduled().compareAndSet(false, true)) {
+    if (closed.get() || !own.releaseRetryScheduled().compareAndSet(false, true)) {
       return;
     }
     try {
       environment.schedule(
           () -> {
-            own.retryScheduled().set(false);
+            own.releaseRetryScheduled().set(false);
             releaseInBackground(own);
           },
           RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
       // Skip the retry during shutdown, because close() cleans up the remaining leases.
-      own.retryScheduled().set(false);
+      own.releaseRetryScheduled().set(false);
     }
   }
 
@@ -649,7 +650,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     List.copyOf(subscriptions).forEach(ReleaseSubscription::close);
     boolean holding = false;
     for (Acquisition acquisition : acquisitions.values()) {
-      long leftNanos = acquisition.leftNanos();
+      long leftNanos = acquisition.remainingNanos();
       acquisition.markEnded();
       holding |= leftNanos > 0;
       if (ownedClientFactory == null) {

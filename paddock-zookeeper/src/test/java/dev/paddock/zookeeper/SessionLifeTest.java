@@ -18,7 +18,7 @@ final class SessionLifeTest {
 
   @Test
   void write_inAFreshSession_countsFromItsBeginning() {
-    assertThat(new SessionExpiryTracker(TIMEOUT, 0).onWrite(seconds(1))).isEqualTo(TIMEOUT);
+    assertThat(new SessionExpiryTracker(TIMEOUT, 0).recordWrite(seconds(1))).isEqualTo(TIMEOUT);
   }
 
   @Test
@@ -28,15 +28,15 @@ final class SessionLifeTest {
       life.recordReply(seconds(second));
     }
     // What was said in the last quarter may not have reached the leader.
-    assertThat(life.onWrite(seconds(10))).isEqualTo(seconds(8) + TIMEOUT);
+    assertThat(life.recordWrite(seconds(10))).isEqualTo(seconds(8) + TIMEOUT);
   }
 
   @Test
   void write_afterAPause_promisesLittleUntilTheSessionHasSpokenAgain() {
     SessionExpiryTracker life = new SessionExpiryTracker(TIMEOUT, 0);
     // Nothing was said for most of the time-out: the leader may be about to end the session.
-    assertThat(life.onWrite(seconds(7)) - seconds(7)).isEqualTo(seconds(1));
-    assertThat(life.onWrite(seconds(8)) - seconds(8)).isZero();
-    assertThat(life.onWrite(seconds(9)) - seconds(9)).isEqualTo(seconds(6));
+    assertThat(life.recordWrite(seconds(7)) - seconds(7)).isEqualTo(seconds(1));
+    assertThat(life.recordWrite(seconds(8)) - seconds(8)).isZero();
+    assertThat(life.recordWrite(seconds(9)) - seconds(9)).isEqualTo(seconds(6));
   }
 }

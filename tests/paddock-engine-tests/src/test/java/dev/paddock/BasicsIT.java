@@ -233,7 +233,7 @@ final class BasicsIT {
 
   private OtherProcess loadingProcess() throws Exception {
     OtherProcess process = new OtherProcess(redis.uri());
-    opened.add(process.jvm::destroy);
+    opened.add(process.jvm::killWithoutWaiting);
     process.awaitLine("loading");
     return process;
   }

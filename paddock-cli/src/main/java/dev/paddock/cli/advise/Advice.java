@@ -69,7 +69,7 @@ final class Advice {
     return 1 + others * (1 - Math.exp(-workload.rate() * workload.p50() / workload.processes()));
   }
 
-  double expiryInterval() {
+  double expiryIntervalSeconds() {
     return workload.ttl() + 1 / workload.rate() + workload.p50();
   }
 
@@ -92,7 +92,7 @@ final class Advice {
   }
 
   /** Returns how many seconds before expiry an adopted cache may refresh a hot key. */
-  private double refreshWindow(double beta) {
+  private double refreshWindowSeconds(double beta) {
     return Math.min(workload.ttl() / 2, beta * Math.max(0.1, 3 * workload.p50()));
   }
 
@@ -100,7 +100,8 @@ final class Advice {
    * Returns the probability that no process considers the key hot when the refresh window opens.
    */
   private double probabilityKeyIsNotHot(double beta) {
-    double hits = workload.rate() / workload.processes() * (workload.ttl() - refreshWindow(beta));
+    double hits =
+        workload.rate() / workload.processes() * (workload.ttl() - refreshWindowSeconds(beta));
     double term = Math.exp(-hits);
     double fewer = 0;
     for (int k = 1; k <= HOT_KEY_MIN_HITS; k++) {
@@ -120,9 +121,11 @@ final class Advice {
   }
 
   /** Returns the mean time from the first refresh to the expiry, in seconds. */
-  double refreshLeadTime(double beta) {
+  double refreshLeadSeconds(double beta) {
     if (mode != Mode.NATIVE) {
-      return mode == Mode.ADOPTED ? Math.max(0, refreshWindow(beta) - 1 / workload.rate()) : 0;
+      return mode == Mode.ADOPTED
+          ? Math.max(0, refreshWindowSeconds(beta) - 1 / workload.rate())
+          : 0;
     }
     double scale = clampedLoadSeconds() * beta;
     double many = workload.rate() * scale;
@@ -134,7 +137,8 @@ final class Advice {
   /** Returns the fraction of expiries for which no refresh starts in time. */
   double missProbability(double beta) {
     if (mode != Mode.NATIVE) {
-      double late = Math.exp(-workload.rate() * Math.max(0, refreshWindow(beta) - workload.p50()));
+      double late =
+          Math.exp(-workload.rate() * Math.max(0, refreshWindowSeconds(beta) - workload.p50()));
       return mode == Mode.ADOPTED ? Math.max(probabilityKeyIsNotHot(beta), late) : 1;
     }
     double many = workload.rate() * clampedLoadSeconds() * beta;
@@ -158,7 +162,7 @@ final class Advice {
 
   boolean isEarlyRefreshWorthIt() {
     return missProbability(beta()) <= MAX_MISS_PROBABILITY
-        && refreshLeadTime(beta()) <= workload.ttl() * MAX_LEAD_TTL_FRACTION;
+        && refreshLeadSeconds(beta()) <= workload.ttl() * MAX_LEAD_TTL_FRACTION;
   }
 
   /** Computes E1(x), with a power series if x is at most 1, or else a continued fraction. */
@@ -189,7 +193,7 @@ final class Advice {
     addEstimate(
         all,
         "expiries per hour",
-        3_600 / expiryInterval(),
+        3_600 / expiryIntervalSeconds(),
         "",
         "3600 s / (TTL + time to the next request + load)");
     addEstimate(
@@ -229,7 +233,7 @@ final class Advice {
       addEstimate(
           all,
           "refresh before the expiry, early-refresh = " + b,
-          refreshLeadTime(beta),
+          refreshLeadSeconds(beta),
           "s",
           "W - 1 / rate; W: beta x 3 loads, at least beta x 100 ms and at most half the TTL");
       addEstimate(
@@ -257,7 +261,7 @@ final class Advice {
     addEstimate(
         all,
         "refresh before the expiry, beta = " + b,
-        refreshLeadTime(beta),
+        refreshLeadSeconds(beta),
         "s",
         "D beta (ln(rate D beta) + 0.577 + E1(rate D beta)), XFetch; D: load, at most a tenth of"
             + " the TTL");
@@ -384,7 +388,7 @@ final class Advice {
     given.put("processes", workload.processes());
     given.put("maxWaitSeconds", workload.maxWait());
     Map<String, Object> expected = new LinkedHashMap<>();
-    expected.put("expiriesPerHour", 3_600 / expiryInterval());
+    expected.put("expiriesPerHour", 3_600 / expiryIntervalSeconds());
     expected.put("loadsPerExpiryUnprotected", loadsUnprotected());
     expected.put("loadsPerExpiryOneInEachProcess", loadsWithSingleFlight());
     expected.put("loadsPerExpiryPaddock", 1);
@@ -392,7 +396,7 @@ final class Advice {
     expected.put("waitersPerExpiryPaddock", waitersPerExpiry());
     expected.put("meanWaitSecondsPaddock", workload.p50() / 2);
     expected.put("refreshesDrawnPerExpiry", refreshTriggersPerExpiry(beta()));
-    expected.put("refreshSecondsBeforeExpiry", refreshLeadTime(beta()));
+    expected.put("refreshSecondsBeforeExpiry", refreshLeadSeconds(beta()));
     expected.put("expiriesMetPart", missProbability(beta()));
     Map<String, Object> recommended = new LinkedHashMap<>();
     recommended.put("leaseSeconds", leaseSeconds());

@@ -197,7 +197,7 @@ public final class AdviseCommand implements Callable<Integer> {
                     ? System.in.readAllBytes()
                     : Files.readAllBytes(Path.of(metrics)));
         name = selectCache(scrape);
-        metered = rate == null ? rateOf(scrape, name) : UNKNOWN;
+        metered = rate == null ? requestRateOf(scrape, name) : UNKNOWN;
       } catch (IOException e) {
         requireNonNull(spec)
             .commandLine()
@@ -284,12 +284,12 @@ public final class AdviseCommand implements Callable<Integer> {
     return cache != null ? cache : all.iterator().next();
   }
 
-  private double rateOf(PrometheusScrape scrape, String name) {
+  private double requestRateOf(PrometheusScrape scrape, String name) {
     double part = keyShare == null ? 1 : keyShare;
     if (!(part > 0 && part <= 1)) {
       throw usageError("--share must be greater than 0 and at most 1, is " + part);
     }
-    double uptime = scrape.uptime();
+    double uptime = scrape.uptimeSeconds();
     double seconds = metricsPeriod != null ? metricsPeriod : uptime;
     if (!(seconds > 0)) {
       throw usageError("--metrics: " + metrics + " has no process_uptime_seconds: pass --over");

@@ -93,7 +93,7 @@ final class PrometheusScrape {
   }
 
   /** Returns the process uptime, or NaN if the scrape does not include it. */
-  double uptime() {
+  double uptimeSeconds() {
     List<Sample> all = samples.stream().filter(s -> s.name().equals(UPTIME_METRIC)).toList();
     if (all.size() > 1) {
       throw new IllegalArgumentException(

@@ -92,7 +92,7 @@ final class CacheInspector implements AutoCloseable {
   }
 
   void warnOfReplica(Terminal terminal) {
-    masters.warnOfReplica(terminal);
+    masters.warnIfReplica(terminal);
   }
 
   /** Throws if Redis does not respond. Uses a read, so it needs no extra ACL permission. */
@@ -104,7 +104,7 @@ final class CacheInspector implements AutoCloseable {
     ReadReply reply = await("GET", store.read(key));
     StatefulRedisConnection<byte[], byte[]> connection = masters.forKey(key.bytes());
     long left = connection.sync().pttl(key.bytes());
-    long bytes = size(connection, key.bytes(), reply);
+    long bytes = sizeInBytes(connection, key.bytes(), reply);
     byte[] record = null;
     boolean foreign = false;
     try {
@@ -136,7 +136,7 @@ final class CacheInspector implements AutoCloseable {
         store.nowMillis(key));
   }
 
-  private static long size(
+  private static long sizeInBytes(
       StatefulRedisConnection<byte[], byte[]> connection, byte[] key, ReadReply reply) {
     if (reply instanceof ReadReply.Missing) {
       return 0;

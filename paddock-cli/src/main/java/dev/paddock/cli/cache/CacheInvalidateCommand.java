@@ -221,7 +221,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
             before.key()
                 + " holds no value that Paddock can read, and may belong to another"
                 + " application or to Spring's cache (use "
-                + CacheScanner.evictionRoute(cache)
+                + CacheScanner.evictionEndpoint(cache)
                 + " for that). Delete it?")) {
       return report(terminal, Outcome.DECLINED, null, "not invalidated");
     }
@@ -293,7 +293,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     if (delete) {
       return deleteAll(name, keys, sample, terminal);
     }
-    if (all && !confirm(terminal, clearPrompt(name, sample))) {
+    if (all && !confirm(terminal, questionBeforeClear(name, sample))) {
       return report(terminal, Outcome.DECLINED, null, "not invalidated");
     }
     if (tag == null) {
@@ -326,7 +326,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
         + "; otherwise its values are still served: use --all --delete.";
   }
 
-  private static String clearPrompt(String name, CacheScanner.Sample sample) {
+  private static String questionBeforeClear(String name, CacheScanner.Sample sample) {
     return sample.tagged()
         ? "Invalidate all values of " + name + "? Each will have to be reloaded."
         : "Set an invalidation timestamp for all values of " + name + "? " + tagLagCaveat(sample);
@@ -362,10 +362,10 @@ final class CacheInvalidateCommand implements Callable<Integer> {
           .append(deleted.loads() == 1 ? " more key" : " more keys")
           .append(" will not be stored");
     }
-    if (deleted.foreign() > 0) {
+    if (deleted.foreignKeys() > 0) {
       text.append("; ")
-          .append(deleted.foreign())
-          .append(deleted.foreign() == 1 ? " key was" : " keys were")
+          .append(deleted.foreignKeys())
+          .append(deleted.foreignKeys() == 1 ? " key was" : " keys were")
           .append(" skipped: not written by Paddock");
     }
     if (!deleted.complete()) {

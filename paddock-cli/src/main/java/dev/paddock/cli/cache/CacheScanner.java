@@ -70,7 +70,7 @@ final class CacheScanner {
     this.pattern = "*" + escapeGlob(new String(cacheNameWithColon, UTF_8)) + "*";
   }
 
-  static String evictionRoute(String cache) {
+  static String evictionEndpoint(String cache) {
     return "DELETE /actuator/paddock/" + cache + "?key=KEY";
   }
 
@@ -101,7 +101,7 @@ final class CacheScanner {
     String springAdvice(String cache) {
       return springKey
           + " belongs to Spring's Redis cache, which this tool cannot read or change. Evict a key with "
-          + evictionRoute(cache)
+          + evictionEndpoint(cache)
           + ", or all keys with DELETE /actuator/caches/"
           + cache;
     }
@@ -132,7 +132,7 @@ final class CacheScanner {
     } catch (PaddockException | RedisException e) {
       return new Sample(false, false, false, null, springKey, String.valueOf(e.getMessage()));
     } finally {
-      terminal.endProgress();
+      terminal.eraseProgress();
     }
   }
 
@@ -167,7 +167,7 @@ final class CacheScanner {
           } else if (otherPrefix == null
               && others < MAX_PREFIX_PROBES
               && !startsWith(key, 0, INTERNAL_KEY_PREFIX)) {
-            String other = prefixOf(key);
+            String other = otherPrefixOf(key);
             if (other != null) {
               others++;
               boolean cached =
@@ -191,12 +191,12 @@ final class CacheScanner {
           return new Sample(true, false, true, null, springKey, null);
         }
       }
-      complete &= scan.complete();
+      complete &= scan.isComplete();
     }
     return new Sample(seen > 0, false, complete, otherPrefix, springKey, null);
   }
 
-  private @Nullable String prefixOf(byte[] key) {
+  private @Nullable String otherPrefixOf(byte[] key) {
     for (int i = 0; i + cacheNameWithColon.length <= key.length; i++) {
       if (startsWith(key, i, cacheNameWithColon)) {
         String before = new String(key, 0, i, UTF_8);
@@ -258,7 +258,7 @@ final class CacheScanner {
         }
       }
     }
-    terminal.endProgress();
+    terminal.eraseProgress();
     return preview;
   }
 
@@ -266,10 +266,10 @@ final class CacheScanner {
    * The result of {@link #delete}.
    *
    * @param loads the number of invalidated keys that had a lease record but no value
-   * @param foreign the number of keys skipped because Paddock did not write them
+   * @param foreignKeys the number of keys skipped because Paddock did not write them
    * @param complete whether every key was scanned
    */
-  record DeletionResult(long values, long loads, long foreign, boolean complete) {}
+  record DeletionResult(long values, long loads, long foreignKeys, boolean complete) {}
 
   /**
    * Invalidates every value and in-flight load among about {@code limit} keys on each master. If
@@ -291,7 +291,7 @@ final class CacheScanner {
           "stopped after " + counts[0] + " values: run the command again to delete the rest");
       throw e;
     } finally {
-      terminal.endProgress();
+      terminal.eraseProgress();
     }
     return new DeletionResult(counts[0], counts[1], counts[2], complete);
   }
@@ -328,10 +328,10 @@ final class CacheScanner {
         }
       }
       await(CompletableFuture.allOf(ended.toArray(new CompletableFuture<?>[0])));
-      terminal.progress(
-          "scanned about " + scan.scanned + " keys, " + counts[0] + " values deleted so far");
+      terminal.showProgress(
+          "scanned about " + scan.scannedKeys + " keys, " + counts[0] + " values deleted so far");
     }
-    return scan.complete();
+    return scan.isComplete();
   }
 
   private static boolean exists(StatefulRedisConnection<byte[], byte[]> master, StoreKey key) {
@@ -401,7 +401,7 @@ final class CacheScanner {
     private final ScanArgs args = ScanArgs.Builder.limit(BATCH_SIZE).match(pattern);
     private ScanCursor cursor = ScanCursor.INITIAL;
     private List<byte[]> keys = List.of();
-    private long scanned;
+    private long scannedKeys;
 
     Scan(StatefulRedisConnection<byte[], byte[]> master, long limit, Terminal terminal) {
       this.master = master;
@@ -410,18 +410,18 @@ final class CacheScanner {
     }
 
     boolean next() {
-      if (cursor.isFinished() || scanned >= limit) {
+      if (cursor.isFinished() || scannedKeys >= limit) {
         return false;
       }
       KeyScanCursor<byte[]> batch = master.sync().scan(cursor, args);
       cursor = batch;
       keys = batch.getKeys();
-      scanned += BATCH_SIZE;
-      terminal.progress("scanned about " + scanned + " keys");
+      scannedKeys += BATCH_SIZE;
+      terminal.showProgress("scanned about " + scannedKeys + " keys");
       return true;
     }
 
-    boolean complete() {
+    boolean isComplete() {
       return cursor.isFinished();
     }
   }

@@ -178,11 +178,11 @@ final class CacheWatchCommand implements Callable<Integer> {
   }
 
   /** Queues the cache's pub/sub notifications for printing. */
-  private record QueueingListener(BlockingQueue<Event> events, @Nullable StoreKey watched)
+  private record QueueingListener(BlockingQueue<Event> events, @Nullable StoreKey watchedKey)
       implements ChangeListener {
     @Override
     public void changed(StoreKey changed) {
-      if (watched == null || watched.equals(changed)) {
+      if (watchedKey == null || watchedKey.equals(changed)) {
         offer(events, "changed", changed.toString(), "put, invalidated or made stale");
       }
     }

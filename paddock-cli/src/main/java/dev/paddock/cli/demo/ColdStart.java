@@ -37,11 +37,11 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
         NAME + "-killed",
         "the first loads hang, and the process with the most permits is killed (SIGKILL)");
 
-    private final String experiment;
+    private final String experimentName;
     private final String summary;
 
-    Variant(String experiment, String summary) {
-      this.experiment = experiment;
+    Variant(String experimentName, String summary) {
+      this.experimentName = experimentName;
       this.summary = summary;
     }
   }
@@ -52,7 +52,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
 
   @Override
   public String name() {
-    return variant.experiment;
+    return variant.experimentName;
   }
 
   @Override
@@ -125,7 +125,8 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     Kill kill = variant == Variant.KILLED ? killBusiestProcess(context, spec, round) : null;
     Round.Result result = round.await();
 
-    List<Load> loads = kill == null ? context.loads(spec) : context.loads(spec, kill.deadMicros());
+    List<Load> loads =
+        kill == null ? context.loads(spec) : context.loads(spec, kill.diedAtMicros());
     List<Load> ofSurvivors = new ArrayList<>(loads);
     ofSurvivors.removeIf(load -> kill != null && load.process() == kill.process());
     int survivors = settings.processes() - (kill == null ? 0 : 1);
@@ -143,7 +144,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
         .with(stats);
   }
 
-  private record Kill(int process, long deadMicros, ColdStartStats.Permits permits) {}
+  private record Kill(int process, long diedAtMicros, ColdStartStats.Permits permits) {}
 
   /**
    * Kills the process with the most permits and measures how soon other processes reuse them. All

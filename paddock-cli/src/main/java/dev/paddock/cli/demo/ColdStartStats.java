@@ -33,7 +33,7 @@ record ColdStartStats(
    * The time allowed for a surviving process to take over an expired permit, which needs a round
    * trip.
    */
-  private static final long HANDOVER_MILLIS = 100;
+  private static final long PERMIT_HANDOVER_MILLIS = 100;
 
   static final String THROUGHPUT_TARGET =
       THROUGHPUT_TARGET_PERCENT
@@ -44,7 +44,7 @@ record ColdStartStats(
       "permits in use again within one lease ("
           + ColdStart.LEASE_MILLIS
           + " ms) plus "
-          + HANDOVER_MILLIS
+          + PERMIT_HANDOVER_MILLIS
           + " ms";
 
   /** How many permits a killed process held, and how long it took until all were in use again. */
@@ -60,7 +60,8 @@ record ColdStartStats(
     String missed = null;
     if (variant == ColdStart.Variant.LIMITED && percent < THROUGHPUT_TARGET_PERCENT) {
       missed = THROUGHPUT_TARGET;
-    } else if (killed != null && killed.returnMillis() > ColdStart.LEASE_MILLIS + HANDOVER_MILLIS) {
+    } else if (killed != null
+        && killed.returnMillis() > ColdStart.LEASE_MILLIS + PERMIT_HANDOVER_MILLIS) {
       missed = PERMIT_REUSE_TARGET;
     }
     return new ColdStartStats(perSecond, percent, leastShare(loads, processes), killed, missed);

@@ -48,7 +48,7 @@ final class CommandCounter implements AutoCloseable {
   // Guarded by lock.
   private final Map<String, MonitoredServer> servers = new TreeMap<>();
   private long count;
-  private long lastMarker;
+  private long lastMarkerSent;
 
   /**
    * A monitored server. The counter sends it numbered ECHO commands (markers). Once a marker
@@ -246,7 +246,7 @@ final class CommandCounter implements AutoCloseable {
     long mark;
     lock.lock();
     try {
-      mark = ++lastMarker;
+      mark = ++lastMarkerSent;
       all = new TreeMap<>(servers);
     } finally {
       lock.unlock();

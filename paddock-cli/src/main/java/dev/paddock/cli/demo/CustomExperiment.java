@@ -123,7 +123,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
         isLockOnly() ? context.readUntilStopped(strategy, spec) : context.readOnce(strategy, spec);
     FaultEffects effects = injectFault(context, spec, round);
     try {
-      return finish(context, spec, round, effects);
+      return finishAndEvaluate(context, spec, round, effects);
     } finally {
       if (fault == Fault.FAILOVER) {
         context.restartKilledServers(context.serversWithFailover());
@@ -150,7 +150,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
       }
       case PAUSE -> {
         context.worker(holder).pause();
-        pause(pastLeaseMillis);
+        sleep(pastLeaseMillis);
         context.unblockLoads();
         context.worker(holder).resume();
       }
@@ -161,9 +161,9 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
       case FAILOVER -> {
         LocalServers.WithFailover servers = context.serversWithFailover();
         String killed = servers.killMaster(context.valueKey(spec));
-        context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "master " + killed);
+        context.addToTimeline(ExperimentContext.SERVERS_LANE, "Killed", "master " + killed);
         servers.awaitFailover();
-        context.addToTimeline(ExperimentContext.SERVERS_ROW, "Promoted", "a replica was promoted");
+        context.addToTimeline(ExperimentContext.SERVERS_LANE, "Promoted", "a replica was promoted");
         context.awaitReconnect(spec);
         context.unblockLoads();
         effects = new FaultEffects(0, 0, killed);
@@ -180,13 +180,13 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
     server.setClock(CLOCK_OFFSET);
     try {
       context.addToTimeline(
-          ExperimentContext.SERVERS_ROW, "ClockJumped", describeClockOffset(context));
-      pause(pastLeaseMillis);
+          ExperimentContext.SERVERS_LANE, "ClockJumped", describeClockOffset(context));
+      sleep(pastLeaseMillis);
       context.unblockLoads();
     } finally {
       server.setClock(Duration.ZERO);
       context.addToTimeline(
-          ExperimentContext.SERVERS_ROW, "ClockJumped", describeClockOffset(context));
+          ExperimentContext.SERVERS_LANE, "ClockJumped", describeClockOffset(context));
     }
   }
 
@@ -196,23 +196,23 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
     return "now " + (seconds - TimeUnit.MICROSECONDS.toSeconds(WallClock.micros())) + " s ahead";
   }
 
-  private static void pause(long millis) throws InterruptedException {
+  private static void sleep(long millis) throws InterruptedException {
     WallClock.sleepUntil(WallClock.micros() + TimeUnit.MILLISECONDS.toMicros(millis));
   }
 
-  private RunResult finish(
+  private RunResult finishAndEvaluate(
       ExperimentContext context, CacheSpec spec, Round round, FaultEffects effects)
       throws InterruptedException {
     Settings settings = context.settings();
     if (isLockOnly()) {
-      pause(LockContention.DURATION_IN_LOAD_TIMES * settings.loadMillis());
+      sleep(LockContention.DURATION_IN_LOAD_TIMES * settings.loadMillis());
       round.stop();
     }
     Round.Result result = round.await();
     List<WorkerMessage.ReadResult> readResults = new ArrayList<>(result.readResults());
     if (strategy == Strategy.PADDOCK_STALE && fault == Fault.KILL) {
       // Wait for the killed holder's lease to expire, since no caller can refresh until then.
-      pause(settings.leaseMillis() + EXPIRY_DETECTION_MILLIS);
+      sleep(settings.leaseMillis() + EXPIRY_DETECTION_MILLIS);
     }
     if (!isLockOnly() && (fault == Fault.INVALIDATE || fault == Fault.KILL)) {
       context.useNormalLoads();
@@ -226,9 +226,9 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
             ? context.commandCount()
             : context.commandCountAfterKill(effects.deadServer());
     List<Load> loads =
-        effects.cutOffMicros() == 0
+        effects.killedAtMicros() == 0
             ? context.loads(spec)
-            : context.loads(spec, effects.cutOffMicros());
+            : context.loads(spec, effects.killedAtMicros());
     int outdated = Statistics.countOutdated(readResults, context.invalidations(spec));
     int old =
         fault == Fault.INVALIDATE
@@ -244,7 +244,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
         strategy.isPaddock() ? result.longestStallMillis() : 0,
         isLockOnly()
             ? Verdicts.customLock(loads)
-            : Verdicts.custom(
+            : Verdicts.customExperiment(
                 loads.size(), loadsAllowed(settings), readResults, TIMEOUT_EXCEPTION, outdated));
   }
 
@@ -265,10 +265,10 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
    * The effects of the injected fault.
    *
    * @param lostCallers the number of callers in the killed process
-   * @param cutOffMicros when that process was killed, or 0 if none was
+   * @param killedAtMicros when that process was killed, or 0 if none was
    * @param deadServer the address of the killed server, or null
    */
-  private record FaultEffects(int lostCallers, long cutOffMicros, @Nullable String deadServer) {
+  private record FaultEffects(int lostCallers, long killedAtMicros, @Nullable String deadServer) {
     static final FaultEffects NONE = new FaultEffects(0, 0, null);
   }
 }

@@ -27,7 +27,7 @@ final class Demo implements AutoCloseable {
   /** The timeline event that starts a run. The lab (the web UI) discards earlier events. */
   static final String RUN_STARTED = "Begun";
 
-  private static final int MAX_ATTEMPTS = 5;
+  private static final int MAX_RUN_ATTEMPTS = 5;
 
   private volatile Settings settings;
   private final Duration timeout;
@@ -242,7 +242,7 @@ final class Demo implements AutoCloseable {
       throws IOException, InterruptedException {
     RunResult runResult = runOnce(experiment, "-" + repetition);
     int run = 1;
-    while (run < MAX_ATTEMPTS && isInconclusive(runResult)) {
+    while (run < MAX_RUN_ATTEMPTS && isInconclusive(runResult)) {
       progress.printf("(%d ms stall) ", runResult.longestStallMillis());
       runResult = runOnce(experiment, "-" + repetition + "-" + run);
       run++;

@@ -69,7 +69,7 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
         0,
         context.commandCount(),
         result.longestStallMillis(),
-        evaluate(loads, result.readResults(), result.events().getOrDefault("Miss", 0L)));
+        evaluate(loads, result.readResults(), result.eventCounts().getOrDefault("Miss", 0L)));
   }
 
   Verdict evaluate(List<Load> loads, List<WorkerMessage.ReadResult> readResults, long misses) {

@@ -21,7 +21,7 @@ final class ExperimentContext {
 
   private static final int WARM_UP_ROUNDS = 2;
 
-  static final String SERVERS_ROW = "servers";
+  static final String SERVERS_LANE = "servers";
 
   private static final long RECONNECT_TIMEOUT_MICROS = TimeUnit.SECONDS.toMicros(30);
   private static final long RECONNECT_POLL_MICROS = TimeUnit.MILLISECONDS.toMicros(20);

@@ -84,7 +84,7 @@ final class Experiments {
                       settings.totalCallers(),
                       loads.size(),
                       result.readResults(),
-                      result.events().getOrDefault("LeaseRenewed", 0L))),
+                      result.eventCounts().getOrDefault("LeaseRenewed", 0L))),
           new StampedeExperiment(
               "paddock-stale",
               Strategy.PADDOCK_STALE,
@@ -97,7 +97,7 @@ final class Experiments {
                       loads.size(),
                       stale,
                       result.readResults(),
-                      result.events().getOrDefault("WaitEnded", 0L))),
+                      result.eventCounts().getOrDefault("WaitEnded", 0L))),
           new KilledHolder(),
           new PausedHolder(),
           new InvalidatedInMidLoad(),

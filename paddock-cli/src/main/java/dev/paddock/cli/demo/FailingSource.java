@@ -90,7 +90,7 @@ final class FailingSource implements Experiment {
         stale,
         commands,
         stall,
-        Verdicts.paddockFailing(
+        Verdicts.paddockFailingSource(
             settings.totalCallers(),
             failed.readResults(),
             meanwhile.size(),

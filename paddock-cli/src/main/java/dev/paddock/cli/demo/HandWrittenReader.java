@@ -248,15 +248,15 @@ abstract class HandWrittenReader implements CacheReader {
 
   /** Locks with SETNX followed by EXPIRE. If the holder dies in between, the lock never expires. */
   static final class SetnxThenExpire extends HandWrittenReader {
-    private final Consumer<WorkerMessage> messages;
+    private final Consumer<WorkerMessage> messageSender;
 
     SetnxThenExpire(
         RedisClusterCommands<String, String> redis,
         SimulatedDatabase database,
         String prefix,
-        Consumer<WorkerMessage> messages) {
+        Consumer<WorkerMessage> messageSender) {
       super(redis, database, prefix);
-      this.messages = messages;
+      this.messageSender = messageSender;
     }
 
     @Override
@@ -268,7 +268,7 @@ abstract class HandWrittenReader implements CacheReader {
         }
         if (redis.setnx(lockKey(spec), "held")) {
           database.addToTimeline(spec, LOCK_TAKEN_EVENT, "no TTL");
-          messages.accept(new WorkerMessage.LockedWithoutTtl(spec.name()));
+          messageSender.accept(new WorkerMessage.LockedWithoutTtl(spec.name()));
           // Wait here for the coordinator to kill this process, before the lock gets its TTL.
           while (deadline.hasTimeLeft()) {
             sleepWithJitter(POLL_MILLIS);

@@ -62,7 +62,7 @@ final class KilledHolder implements Experiment {
         Statistics.countLoadedBefore(result.readResults(), round.startAtMicros()),
         commands,
         result.longestStallMillis(),
-        Verdicts.paddockKilled(
+        Verdicts.paddockKilledHolder(
             settings.totalCallers() - settings.callers(),
             loads,
             result.readResults(),

@@ -54,9 +54,9 @@ final class KilledMaster implements Experiment {
     round.awaitReadsStarted();
     try {
       String killed = servers.killMaster(context.valueKey(spec));
-      context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "master " + killed);
+      context.addToTimeline(ExperimentContext.SERVERS_LANE, "Killed", "master " + killed);
       servers.awaitFailover();
-      context.addToTimeline(ExperimentContext.SERVERS_ROW, "Promoted", "a replica was promoted");
+      context.addToTimeline(ExperimentContext.SERVERS_LANE, "Promoted", "a replica was promoted");
       long replacedMicros = WallClock.micros();
       context.awaitReconnect(spec);
       long awayMillis = TimeUnit.MICROSECONDS.toMillis(WallClock.micros() - replacedMicros);

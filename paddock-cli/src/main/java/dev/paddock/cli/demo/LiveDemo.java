@@ -141,7 +141,7 @@ public final class LiveDemo implements AutoCloseable {
     int process = entry.process();
     if (message instanceof WorkerMessage.TimelineEvent mark) {
       if (mark.kind().equals(Demo.RUN_STARTED)) {
-        begin(mark.atMicros());
+        emitRunStarted(mark.atMicros());
       } else {
         emitIfStarted(
             new EventLine(
@@ -190,7 +190,7 @@ public final class LiveDemo implements AutoCloseable {
     }
   }
 
-  private void begin(long atMicros) {
+  private void emitRunStarted(long atMicros) {
     listenerLock.lock();
     try {
       runStarted = true;

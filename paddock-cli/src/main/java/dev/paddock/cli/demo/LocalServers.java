@@ -63,11 +63,11 @@ interface LocalServers extends AutoCloseable {
         | UncheckedIOException
         | StoreException
         | RedisReplyException e) {
-      throw new DemoException(withCause(e), e);
+      throw new DemoException(messageWithCause(e), e);
     }
   }
 
-  private static String withCause(Exception e) {
+  private static String messageWithCause(Exception e) {
     String message = String.valueOf(e.getMessage());
     Throwable cause = e.getCause();
     return cause == null || message.contains(String.valueOf(cause.getMessage()))
@@ -108,22 +108,22 @@ interface LocalServers extends AutoCloseable {
     }
   }
 
-  record Replicas(PrimaryWithReplicas all) implements LocalServers {
+  record Replicas(PrimaryWithReplicas servers) implements LocalServers {
     @Override
     public String uri() {
-      return all.primary().uri();
+      return servers.primary().uri();
     }
 
     @Override
     public List<RedisServerProcess> processes() {
-      List<RedisServerProcess> processes = new ArrayList<>(all.replicas());
-      processes.add(all.primary());
+      List<RedisServerProcess> processes = new ArrayList<>(servers.replicas());
+      processes.add(servers.primary());
       return processes;
     }
 
     @Override
     public void close() {
-      all.close();
+      servers.close();
     }
   }
 }

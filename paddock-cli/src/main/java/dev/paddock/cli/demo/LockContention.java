@@ -23,19 +23,19 @@ final class LockContention implements Experiment {
   private final String name;
   private final Strategy strategy;
   private final String summary;
-  private final Function<Settings, String> expected;
+  private final Function<Settings, String> expectedOutcome;
   private final BiFunction<List<Load>, Long, Verdict> evaluator;
 
   LockContention(
       String name,
       Strategy strategy,
       String summary,
-      Function<Settings, String> expected,
+      Function<Settings, String> expectedOutcome,
       BiFunction<List<Load>, Long, Verdict> evaluator) {
     this.name = name;
     this.strategy = strategy;
     this.summary = summary;
-    this.expected = expected;
+    this.expectedOutcome = expectedOutcome;
     this.evaluator = evaluator;
   }
 
@@ -51,7 +51,7 @@ final class LockContention implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "lock contention, no cache: " + expected.apply(settings);
+    return "lock contention, no cache: " + expectedOutcome.apply(settings);
   }
 
   @Override

@@ -121,14 +121,14 @@ final class Monitor implements AutoCloseable {
 
   /** Lets Lettuce receive the first reply to MONITOR, and intercepts all later lines. */
   private static final class OutputHandler extends ChannelInboundHandlerAdapter {
-    private final Consumer<String> lines;
+    private final Consumer<String> lineConsumer;
     private final Runnable onClose;
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
-    private boolean replied;
+    private boolean firstReplySeen;
     volatile boolean active;
 
-    OutputHandler(Consumer<String> lines, Runnable onClose) {
-      this.lines = lines;
+    OutputHandler(Consumer<String> lineConsumer, Runnable onClose) {
+      this.lineConsumer = lineConsumer;
       this.onClose = onClose;
     }
 
@@ -154,10 +154,10 @@ final class Monitor implements AutoCloseable {
     private void dispatchLine(ChannelHandlerContext context) {
       byte[] taken = line.toByteArray();
       line.reset();
-      if (replied) {
-        lines.accept(new String(taken, 1, taken.length - 1, UTF_8).stripTrailing());
+      if (firstReplySeen) {
+        lineConsumer.accept(new String(taken, 1, taken.length - 1, UTF_8).stripTrailing());
       } else {
-        replied = true;
+        firstReplySeen = true;
         context.fireChannelRead(Unpooled.wrappedBuffer(taken));
         context.fireChannelReadComplete();
       }

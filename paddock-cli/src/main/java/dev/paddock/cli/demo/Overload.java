@@ -24,7 +24,7 @@ import java.util.OptionalLong;
 record Overload(boolean control) implements SteadyTraffic {
   static final int READS_PER_SECOND = 10;
   static final int STALL_SECONDS = 6;
-  static final long TIMEOUT_MILLIS = 1000;
+  static final long QUERY_TIMEOUT_MILLIS = 1000;
 
   /**
    * The interval between a caller's reads. It exceeds the longest wait, so slow reads do not lower
@@ -33,7 +33,7 @@ record Overload(boolean control) implements SteadyTraffic {
   private static final int PERIOD_SECONDS = 5;
 
   private static final long TICK_MILLIS = 10;
-  private static final String TIMELINE_ROW = "source";
+  private static final String TIMELINE_LANE = "source";
 
   @Override
   public String baseName() {
@@ -97,24 +97,24 @@ record Overload(boolean control) implements SteadyTraffic {
     SaturatingSource database =
         new SaturatingSource(
             MILLISECONDS.toMicros(LOAD_MILLIS),
-            MILLISECONDS.toMicros(TIMEOUT_MILLIS),
+            MILLISECONDS.toMicros(QUERY_TIMEOUT_MILLIS),
             resumedMicros);
     Map<Long, Integer> processes = new HashMap<>();
     boolean stalled = true;
     context.awaitLoadStart(spec, 1);
-    context.addToTimeline(TIMELINE_ROW, "Paused", "the source stalls");
+    context.addToTimeline(TIMELINE_LANE, "Paused", "the source stalls");
     while (!round.isOver()) {
       context.journal().throwIfFailedOrTimedOut("answer for each caller");
       MILLISECONDS.sleep(TICK_MILLIS);
       for (Load load : context.loads(spec)) {
         if (processes.putIfAbsent(load.version(), load.process()) == null) {
-          database.begin(load);
+          database.startQuery(load);
         }
       }
       long now = WallClock.micros();
       if (stalled && now >= resumedMicros) {
         stalled = false;
-        context.addToTimeline(TIMELINE_ROW, "Resumed", "the stall is over");
+        context.addToTimeline(TIMELINE_LANE, "Resumed", "the stall is over");
       }
       for (Instruction.EndLoad end : database.advanceTo(now)) {
         context.worker(requireNonNull(processes.get(end.version()))).send(end);

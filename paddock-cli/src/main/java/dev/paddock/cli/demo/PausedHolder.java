@@ -53,10 +53,10 @@ final class PausedHolder implements Experiment {
         after.outdatedReads() + before.outdatedReads(),
         commands,
         Math.max(after.longestStallMillis(), before.longestStallMillis()),
-        Verdicts.paddockPaused(
+        Verdicts.paddockPausedHolder(
             loads.size(),
-            after.lateFill(),
-            before.lateFill(),
+            after.lateFillOutcome(),
+            before.lateFillOutcome(),
             after.newestStored() && before.newestStored(),
             after.outdatedReads() + before.outdatedReads()));
   }
@@ -107,7 +107,7 @@ final class PausedHolder implements Experiment {
   private record PhaseResult(
       List<Load> loads,
       List<WorkerMessage.ReadResult> readResults,
-      String lateFill,
+      String lateFillOutcome,
       boolean newestStored,
       int outdatedReads,
       long longestStallMillis) {}

@@ -50,7 +50,7 @@ final class RedlockServerLoss implements Experiment {
   }
 
   private static long maxFailedAcquireMillis() {
-    return 2 * COMMAND_TIMEOUT.toMillis() + Verdicts.SLACK_MILLIS;
+    return 2 * COMMAND_TIMEOUT.toMillis() + Verdicts.TIME_LIMIT_SLACK_MILLIS;
   }
 
   @Override
@@ -100,7 +100,7 @@ final class RedlockServerLoss implements Experiment {
     context.addToTimeline(FIRST_HOLDER, "LeaseGranted", "fencing token " + lease.fencingToken());
     servers.get(0).kill();
     servers.get(1).kill();
-    context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "2 of 5");
+    context.addToTimeline(ExperimentContext.SERVERS_LANE, "Killed", "2 of 5");
     boolean kept = true;
     long start = System.nanoTime();
     while (System.nanoTime() - start < 2 * LEASE.toNanos()) {
@@ -120,7 +120,7 @@ final class RedlockServerLoss implements Experiment {
     next.release();
     context.addToTimeline(SECOND_HOLDER, "LeaseEnded", null);
     servers.get(2).kill();
-    context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "the third of 5");
+    context.addToTimeline(ExperimentContext.SERVERS_LANE, "Killed", "the third of 5");
     long asked = System.nanoTime();
     long refusedMillis;
     try {

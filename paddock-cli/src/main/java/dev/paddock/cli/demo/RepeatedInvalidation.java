@@ -71,7 +71,7 @@ final class RepeatedInvalidation implements Experiment {
         outdated,
         commands,
         result.longestStallMillis(),
-        Verdicts.paddockChurn(
+        Verdicts.paddockRepeatedInvalidation(
             outdated,
             valued,
             readResults.size() - valued,

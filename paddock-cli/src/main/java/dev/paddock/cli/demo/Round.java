@@ -91,6 +91,6 @@ final class Round {
   /** The merged {@link WorkerMessage.RoundEnded} messages of all workers. */
   record Result(
       List<WorkerMessage.ReadResult> readResults,
-      Map<String, Long> events,
+      Map<String, Long> eventCounts,
       long longestStallMillis) {}
 }

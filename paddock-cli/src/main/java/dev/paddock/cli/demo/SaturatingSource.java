@@ -18,7 +18,7 @@ final class SaturatingSource {
   private final long timeoutMicros;
   private final long stalledUntilMicros;
 
-  private final Map<Load, Long> running = new LinkedHashMap<>();
+  private final Map<Load, Long> workDoneMicrosByQuery = new LinkedHashMap<>();
 
   private long nowMicros;
 
@@ -34,21 +34,21 @@ final class SaturatingSource {
     this.stalledUntilMicros = stalledUntilMicros;
   }
 
-  void begin(Load query) {
-    running.put(query, 0L);
+  void startQuery(Load query) {
+    workDoneMicrosByQuery.put(query, 0L);
   }
 
   /** Advances the simulated time, and returns the queries that have finished or timed out. */
   List<Instruction.EndLoad> advanceTo(long micros) {
     List<Instruction.EndLoad> ended = new ArrayList<>();
-    int sharing = running.size();
-    for (Load query : List.copyOf(running.keySet())) {
+    int sharing = workDoneMicrosByQuery.size();
+    for (Load query : List.copyOf(workDoneMicrosByQuery.keySet())) {
       long deadline = query.beganMicros() + timeoutMicros;
       long from = Math.max(Math.max(nowMicros, stalledUntilMicros), query.beganMicros());
       long share = Math.max(0, Math.min(micros, deadline) - from) / sharing;
-      boolean done = running.merge(query, share, Long::sum) >= workMicros;
+      boolean done = workDoneMicrosByQuery.merge(query, share, Long::sum) >= workMicros;
       if (done || micros >= deadline) {
-        running.remove(query);
+        workDoneMicrosByQuery.remove(query);
         ended.add(new Instruction.EndLoad(query.version(), !done));
       }
     }

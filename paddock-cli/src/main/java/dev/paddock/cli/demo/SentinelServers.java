@@ -20,7 +20,7 @@ final class SentinelServers implements LocalServers.WithFailover {
   private static final Duration DOWN_AFTER = Duration.ofSeconds(2);
 
   private final SentinelGroup group;
-  private @Nullable RedisServerProcess killed;
+  private @Nullable RedisServerProcess killedPrimary;
 
   private SentinelServers(SentinelGroup group) {
     this.group = group;
@@ -45,13 +45,13 @@ final class SentinelServers implements LocalServers.WithFailover {
   @Override
   public String killMaster(String key) {
     RedisServerProcess old = LocalServers.wrapFailures(group::killPrimary);
-    killed = old;
+    killedPrimary = old;
     return LocalServers.address(old);
   }
 
   @Override
   public void awaitFailover() {
-    RedisServerProcess old = killed;
+    RedisServerProcess old = killedPrimary;
     if (old != null) {
       LocalServers.wrapFailures(() -> group.awaitNewPrimary(old));
     }

@@ -51,10 +51,10 @@ final class SlotMigration implements Experiment {
     Round before = context.readOnce(Strategy.PADDOCK_FRESH, spec);
     Load load = context.awaitLoadStart(spec, 1);
     before.awaitReadsStarted();
-    context.addToTimeline(ExperimentContext.SERVERS_ROW, "SlotMoves", null);
+    context.addToTimeline(ExperimentContext.SERVERS_LANE, "SlotMoves", null);
     long moveMillis = servers.moveSlot(context.valueKey(spec));
     context.addToTimeline(
-        ExperimentContext.SERVERS_ROW, "SlotMoved", "the migration lasted " + moveMillis + " ms");
+        ExperimentContext.SERVERS_LANE, "SlotMoved", "the migration lasted " + moveMillis + " ms");
     Round after = context.readOnce(Strategy.PADDOCK_FRESH, spec);
     after.awaitReadsStarted();
     context.unblockLoads();
@@ -77,7 +77,7 @@ final class SlotMigration implements Experiment {
         Statistics.countLoadedBefore(readResults, before.startAtMicros()),
         commands,
         stallMillis,
-        Verdicts.paddockMigrated(
+        Verdicts.paddockSlotMigration(
             ROUNDS * settings.totalCallers(),
             loads.size(),
             readResults,

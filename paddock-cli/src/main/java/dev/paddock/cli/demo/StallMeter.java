@@ -44,13 +44,15 @@ final class StallMeter {
   }
 
   /** Starts a new measurement against the server that holds the cache's key. */
-  void begin(CacheSpec spec) {
+  void beginMeasurement(CacheSpec spec) {
     longestStallNanos.set(0);
     key = "{" + HandWrittenReader.valueKey(prefix, spec) + "}";
   }
 
-  /** Stops measuring and returns the longest stall since {@link #begin}, in milliseconds. */
-  long end() {
+  /**
+   * Stops measuring and returns the longest stall since {@link #beginMeasurement}, in milliseconds.
+   */
+  long endMeasurement() {
     key = null;
     return TimeUnit.NANOSECONDS.toMillis(longestStallNanos.get());
   }

@@ -21,19 +21,19 @@ final class StampedeExperiment implements Experiment {
   private final String name;
   private final Strategy strategy;
   private final String summary;
-  private final Function<Settings, String> expected;
+  private final Function<Settings, String> expectedOutcome;
   private final Evaluator evaluator;
 
   StampedeExperiment(
       String name,
       Strategy strategy,
       String summary,
-      Function<Settings, String> expected,
+      Function<Settings, String> expectedOutcome,
       Evaluator evaluator) {
     this.name = name;
     this.strategy = strategy;
     this.summary = summary;
-    this.expected = expected;
+    this.expectedOutcome = expectedOutcome;
     this.evaluator = evaluator;
   }
 
@@ -49,7 +49,7 @@ final class StampedeExperiment implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return expected.apply(settings);
+    return expectedOutcome.apply(settings);
   }
 
   @Override

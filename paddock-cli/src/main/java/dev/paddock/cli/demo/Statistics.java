@@ -58,8 +58,8 @@ final class Statistics {
    * Returns the peak number of concurrent loads. Back-to-back loads do not count as overlapping.
    */
   static int peakConcurrency(Collection<Load> loads) {
-    long[] begins = sorted(loads, Load::beganMicros);
-    long[] ends = sorted(loads, Load::endedMicros);
+    long[] begins = sortedTimes(loads, Load::beganMicros);
+    long[] ends = sortedTimes(loads, Load::endedMicros);
     int most = 0;
     int ended = 0;
     for (int begun = 1; begun <= begins.length; begun++) {
@@ -78,7 +78,7 @@ final class Statistics {
         .orElse(0);
   }
 
-  private static long[] sorted(Collection<Load> loads, ToLongFunction<Load> instant) {
+  private static long[] sortedTimes(Collection<Load> loads, ToLongFunction<Load> instant) {
     return loads.stream().mapToLong(instant).sorted().toArray();
   }
 

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * protected resource.
  */
 final class TwoHolders implements Experiment {
-  private static final Duration LEASE = Duration.ofMinutes(5);
+  private static final Duration LEASE_TIME = Duration.ofMinutes(5);
   private static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
   private static final String FIRST_HOLDER = "first holder";
   private static final String SECOND_HOLDER = "second holder";
@@ -77,10 +77,10 @@ final class TwoHolders implements Experiment {
       Lease old = acquire(first);
       context.addToTimeline(FIRST_HOLDER, "LeaseGranted", describeToken(old));
       servers.primary().kill();
-      context.addToTimeline(ExperimentContext.SERVERS_ROW, "Killed", "the primary");
+      context.addToTimeline(ExperimentContext.SERVERS_LANE, "Killed", "the primary");
       replica.console().command("REPLICAOF", "NO", "ONE");
       context.addToTimeline(
-          ExperimentContext.SERVERS_ROW, "Promoted", "a replica without the lease");
+          ExperimentContext.SERVERS_LANE, "Promoted", "a replica without the lease");
       try (LeaseLock second = newLeaseLock(replica);
           Lease next = acquire(second)) {
         context.addToTimeline(SECOND_HOLDER, "LeaseGranted", describeToken(next));
@@ -116,7 +116,7 @@ final class TwoHolders implements Experiment {
   private static Lease acquire(LeaseLock lock) {
     Optional<Lease> lease =
         lock.tryAcquire(
-            "job", LeaseOptions.defaults().leaseTime(LEASE).waitTime(Duration.ofSeconds(30)));
+            "job", LeaseOptions.defaults().leaseTime(LEASE_TIME).waitTime(Duration.ofSeconds(30)));
     return lease.orElseThrow(() -> new DemoException("the lease could not be acquired"));
   }
 

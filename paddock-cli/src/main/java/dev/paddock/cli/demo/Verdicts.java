@@ -21,10 +21,10 @@ final class Verdicts {
   static final int MIN_UNPROTECTED_LOAD_PERCENT = 80;
 
   /** Added to time limits to allow for a busy machine. */
-  static final long SLACK_MILLIS = 3000;
+  static final long TIME_LIMIT_SLACK_MILLIS = 3000;
 
   /** Allows for Redis rounding times to milliseconds. */
-  private static final long ROUNDING_MICROS = 2000;
+  private static final long ROUNDING_TOLERANCE_MICROS = 2000;
 
   private Verdicts() {}
 
@@ -160,10 +160,10 @@ final class Verdicts {
   }
 
   static long maxWaitAfterKillMillis(Settings settings) {
-    return settings.leaseMillis() + settings.loadMillis() + SLACK_MILLIS;
+    return settings.leaseMillis() + settings.loadMillis() + TIME_LIMIT_SLACK_MILLIS;
   }
 
-  static Verdict paddockKilled(
+  static Verdict paddockKilledHolder(
       int survivors,
       List<Load> loads,
       List<WorkerMessage.ReadResult> readResults,
@@ -192,7 +192,7 @@ final class Verdicts {
    * @param newestStored whether both runs ended with the newest value stored
    * @param older the number of later reads that did not return the newest value
    */
-  static Verdict paddockPaused(
+  static Verdict paddockPausedHolder(
       int loads, String fillAfterNewer, String fillBeforeNewer, boolean newestStored, int older) {
     boolean safe = newestStored && older == 0;
     return new Verdict(
@@ -229,7 +229,7 @@ final class Verdicts {
             + recipeAnswers);
   }
 
-  static Verdict paddockChurn(
+  static Verdict paddockRepeatedInvalidation(
       int outdated, int readResults, int errors, int invalidations, long stored, boolean present) {
     return new Verdict(
         outdated == 0 && errors == 0 && readResults > 0 && stored == 0 && !present,
@@ -244,7 +244,7 @@ final class Verdicts {
             + (stored == 0 && !present ? "nothing stored" : pluralize(stored, "fill") + " stored"));
   }
 
-  static Verdict paddockMigrated(
+  static Verdict paddockSlotMigration(
       int callers,
       int loads,
       List<WorkerMessage.ReadResult> readResults,
@@ -322,7 +322,7 @@ final class Verdicts {
    * @param retryLater the name of the only acceptable exception, which tells callers when to retry
    * @param outdated the number of reads that returned an invalidated value
    */
-  static Verdict custom(
+  static Verdict customExperiment(
       int loads,
       int allowed,
       List<WorkerMessage.ReadResult> readResults,
@@ -428,7 +428,7 @@ final class Verdicts {
         found.add(
             pauseMicros < 0
                 ? RetryTiming.OVERLAPPING
-                : pauseMicros + ROUNDING_MICROS < coolDownMillis * 1000
+                : pauseMicros + ROUNDING_TOLERANCE_MICROS < coolDownMillis * 1000
                     ? RetryTiming.DURING_BACKOFF
                     : RetryTiming.AFTER_BACKOFF);
       }
@@ -445,7 +445,7 @@ final class Verdicts {
    * @param recovered the number of fresh reads after recovery, in the empty and the stale cache
    * @param loads the loads of each cache
    */
-  static Verdict paddockFailing(
+  static Verdict paddockFailingSource(
       int callers,
       List<WorkerMessage.ReadResult> cold,
       int staleExpected,

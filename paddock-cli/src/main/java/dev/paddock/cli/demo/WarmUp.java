@@ -29,7 +29,9 @@ record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
     Set<Strategy> strategies = EnumSet.noneOf(Strategy.class);
     experiments.forEach(
         experiment ->
-            experiment.strategies().forEach(strategy -> strategies.add(representative(strategy))));
+            experiment
+                .strategies()
+                .forEach(strategy -> strategies.add(strategyToWarmUp(strategy))));
     return strategies.stream()
         .map(
             strategy ->
@@ -40,7 +42,7 @@ record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
   }
 
   /** Returns the strategy to warm up. Strategies with mostly the same code share a warm-up. */
-  private static Strategy representative(Strategy strategy) {
+  private static Strategy strategyToWarmUp(Strategy strategy) {
     return switch (strategy) {
       case UNPROTECTED, IN_PROCESS -> Strategy.UNPROTECTED;
       case RECIPE, RECIPE_PLAIN_DEL -> Strategy.RECIPE;

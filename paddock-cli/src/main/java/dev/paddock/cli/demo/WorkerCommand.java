@@ -44,7 +44,8 @@ public final class WorkerCommand implements Callable<Integer> {
 
   private final ReentrantLock outputLock = new ReentrantLock();
   private final ConcurrentMap<Long, Callers> activeRounds = new ConcurrentHashMap<>();
-  private final ConcurrentMap<String, Map<String, LongAdder>> events = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, Map<String, LongAdder>> eventCountsByCache =
+      new ConcurrentHashMap<>();
   private final Set<String> coldStartCaches = ConcurrentHashMap.newKeySet();
   private final AtomicReference<@Nullable String> cacheBeingSeeded = new AtomicReference<>();
   private final ExecutorService threads =
@@ -120,7 +121,7 @@ public final class WorkerCommand implements Callable<Integer> {
         send(output, mark);
       }
     }
-    events
+    eventCountsByCache
         .computeIfAbsent(event.cache(), cacheName -> new ConcurrentHashMap<>())
         .computeIfAbsent(event.getClass().getSimpleName(), name -> new LongAdder())
         .increment();
@@ -132,7 +133,9 @@ public final class WorkerCommand implements Callable<Integer> {
 
   private Map<String, Long> eventCounts(CacheSpec spec) {
     Map<String, Long> counts = new TreeMap<>();
-    events.getOrDefault(spec.name(), Map.of()).forEach((name, n) -> counts.put(name, n.sum()));
+    eventCountsByCache
+        .getOrDefault(spec.name(), Map.of())
+        .forEach((name, n) -> counts.put(name, n.sum()));
     return counts;
   }
 
@@ -220,7 +223,7 @@ public final class WorkerCommand implements Callable<Integer> {
       } else if (instruction instanceof Instruction.Invalidate invalidate) {
         inBackground(() -> invalidate(invalidate));
       } else if (instruction instanceof Instruction.Peek peek) {
-        inBackground(() -> peek(peek));
+        inBackground(() -> reportStoredVersion(peek));
       }
     }
 
@@ -228,7 +231,7 @@ public final class WorkerCommand implements Callable<Integer> {
       if (run.strategy().readsNewKeys()) {
         coldStartCaches.add(run.spec().name());
       }
-      stallMeter.begin(run.spec());
+      stallMeter.beginMeasurement(run.spec());
       Callers callers =
           new Callers(
               run,
@@ -240,7 +243,10 @@ public final class WorkerCommand implements Callable<Integer> {
                 send(
                     output,
                     new WorkerMessage.RoundEnded(
-                        run.round(), readResults, eventCounts(run.spec()), stallMeter.end()));
+                        run.round(),
+                        readResults,
+                        eventCounts(run.spec()),
+                        stallMeter.endMeasurement()));
               });
       activeRounds.put(run.round(), callers);
       callers.start(threads);
@@ -276,7 +282,7 @@ public final class WorkerCommand implements Callable<Integer> {
       send(output, new WorkerMessage.Seeded(put.spec().name(), value.version()));
     }
 
-    private void peek(Instruction.Peek peek) {
+    private void reportStoredVersion(Instruction.Peek peek) {
       long version;
       try {
         version = paddock.storedVersion(peek.spec());

@@ -20,7 +20,7 @@ final class WorkerPool implements AutoCloseable {
   private volatile List<Long> redisPids;
   private final List<WorkerProcess> workers = new CopyOnWriteArrayList<>();
   private final ReentrantLock startLock = new ReentrantLock();
-  private boolean killed;
+  private boolean shutDown;
 
   WorkerPool(
       Journal journal, PrintStream stderr, String redisUri, String prefix, List<Long> redisPids) {
@@ -52,7 +52,7 @@ final class WorkerPool implements AutoCloseable {
   private WorkerProcess start(int number) throws IOException {
     startLock.lock();
     try {
-      if (killed) {
+      if (shutDown) {
         throw new DemoException("the processes have been stopped");
       }
       WorkerProcess worker =
@@ -98,7 +98,7 @@ final class WorkerPool implements AutoCloseable {
   }
 
   void killAllWithoutWaiting() {
-    workers().forEach(WorkerProcess::destroy);
+    workers().forEach(WorkerProcess::killWithoutWaiting);
     workers.clear();
   }
 
@@ -106,7 +106,7 @@ final class WorkerPool implements AutoCloseable {
   void killAllAndShutDown() {
     startLock.lock();
     try {
-      killed = true;
+      shutDown = true;
       List<WorkerProcess> ending = workers();
       killAllWithoutWaiting();
       ending.forEach(WorkerProcess::awaitExit);

@@ -95,7 +95,7 @@ final class WorkerProcess {
     process.awaitExitOrKill();
   }
 
-  void destroy() {
-    process.destroy();
+  void killWithoutWaiting() {
+    process.killWithoutWaiting();
   }
 }

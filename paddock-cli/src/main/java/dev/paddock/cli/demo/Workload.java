@@ -40,7 +40,7 @@ enum Workload {
           + " s. A query takes "
           + SteadyTraffic.LOAD_MILLIS
           + " ms alone, shares the source with all others, and times out after "
-          + Overload.TIMEOUT_MILLIS / 1000
+          + Overload.QUERY_TIMEOUT_MILLIS / 1000
           + " s."),
   COLD_START(
       "Cold start",

@@ -18,7 +18,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
       Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
 
   /** Returns the rules with their PREFIX placeholder. */
-  List<String> templates() {
+  List<String> ruleTemplates() {
     return Stream.concat(
             Stream.of(Feature.COMMON_RULES),
             features.stream().sorted().map(feature -> feature.rules))
@@ -44,7 +44,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
    */
   String command() {
     List<String> rules =
-        templates().stream()
+        ruleTemplates().stream()
             .flatMap(template -> prefixes.stream().map(prefix -> rule(template, prefix)))
             .distinct()
             .sorted(Comparator.comparingInt(rule -> "~&+".indexOf(rule.charAt(0))))

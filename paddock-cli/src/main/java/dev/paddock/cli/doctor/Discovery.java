@@ -66,7 +66,7 @@ final class Discovery {
       this.advice = advice;
     }
 
-    Finding unreachable(String address, String why, String help) {
+    Finding unreachableFinding(String address, String why, String help) {
       return new Finding(
           this == REPLICA || this == SEED ? Finding.Level.WARNING : Finding.Level.FAULT,
           "connection",
@@ -77,7 +77,7 @@ final class Discovery {
   }
 
   record ConnectedServer(
-      String address, StatefulRedisConnection<byte[], byte[]> connection, ServerInfo facts) {}
+      String address, StatefulRedisConnection<byte[], byte[]> connection, ServerInfo serverInfo) {}
 
   Discovery(
       Doctor.Settings settings, Terminal terminal, ServerChecks checks, LettuceServers servers) {
@@ -125,7 +125,7 @@ final class Discovery {
       }
       return;
     }
-    if (entry.facts().isCluster()) {
+    if (entry.serverInfo().isCluster()) {
       findCluster(entry, first);
     } else {
       findReplicas(entry, first);
@@ -137,7 +137,7 @@ final class Discovery {
   }
 
   private void findReplicas(ConnectedServer primary, RedisURI template) {
-    for (ServerInfo.Replica replica : primary.facts().replicas()) {
+    for (ServerInfo.Replica replica : primary.serverInfo().replicas()) {
       if (replica.port() > 0) {
         ConnectedServer unused =
             connect(
@@ -164,7 +164,7 @@ final class Discovery {
     RedisURI primary = null;
     for (RedisURI sentinel : uri.getSentinels()) {
       String address = LettuceServers.address(sentinel);
-      terminal.progress("asking the Sentinel " + address);
+      terminal.showProgress("asking the Sentinel " + address);
       try (StatefulRedisSentinelConnection<byte[], byte[]> connection =
           servers.connectSentinel(sentinel)) {
         Map<String, String> known = decode(connection.sync().master(name.getBytes(UTF_8)));
@@ -203,7 +203,7 @@ final class Discovery {
     if (primary != null) {
       ConnectedServer entry = connect(primary, LettuceServers.address(primary), ServerRole.PRIMARY);
       if (entry != null) {
-        if (entry.facts().isReplica()) {
+        if (entry.serverInfo().isReplica()) {
           checks.fault(
               "sentinel",
               entry.address(),
@@ -340,7 +340,7 @@ final class Discovery {
 
   /** Connects to a server and reads its state, or records a finding and returns null. */
   private @Nullable ConnectedServer connect(RedisURI uri, String address, ServerRole role) {
-    terminal.progress("asking " + address);
+    terminal.showProgress("asking " + address);
     try {
       StatefulRedisConnection<byte[], byte[]> connection = servers.connect(uri);
       Map<String, String> info = query(address, () -> ServerInfo.parse(connection.sync().info()));
@@ -367,11 +367,12 @@ final class Discovery {
     } catch (PaddockException e) {
       String why = String.valueOf(e.getMessage());
       String password = AddressOptions.passwordAdvice(why);
-      checks.add(role.unreachable(address, why, password.isEmpty() ? advice(role) : password));
+      checks.add(
+          role.unreachableFinding(address, why, password.isEmpty() ? advice(role) : password));
       return null;
     } catch (RedisException e) {
       checks.add(
-          role.unreachable(
+          role.unreachableFinding(
               address,
               "it does not answer within " + settings.timeout().toMillis() + " ms",
               "check its log and load, or raise --timeout"));

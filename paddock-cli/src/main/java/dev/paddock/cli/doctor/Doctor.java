@@ -34,7 +34,7 @@ final class Doctor {
    * The doctor's options.
    *
    * @param commandTimeout the application's timeout, against which latency is assessed
-   * @param scanKeys the approximate maximum number of keys to scan on each server
+   * @param maxKeysToScan the approximate maximum number of keys to scan on each server
    */
   record Settings(
       Address address,
@@ -44,7 +44,7 @@ final class Doctor {
       Acl acl,
       boolean readOnly,
       int pings,
-      long scanKeys) {
+      long maxKeysToScan) {
     boolean usesCaches() {
       return acl.features().contains(Feature.CACHE);
     }
@@ -85,7 +85,7 @@ final class Doctor {
       }
       return new Result(doctor.checks.findings(), doctor.acl(), !doctor.connectedServers.isEmpty());
     } finally {
-      terminal.endProgress();
+      terminal.eraseProgress();
     }
   }
 
@@ -101,12 +101,12 @@ final class Doctor {
     if (uri.getClientName() != null) {
       features.add(Feature.CLIENT_NAME);
     }
-    if (connectedServers.stream().anyMatch(server -> server.facts().isCluster())) {
+    if (connectedServers.stream().anyMatch(server -> server.serverInfo().isCluster())) {
       features.add(Feature.CLUSTER);
     }
     boolean redis6 =
         connectedServers.stream()
-            .anyMatch(server -> server.facts().infoText("redis_version").startsWith("6."));
+            .anyMatch(server -> server.serverInfo().infoText("redis_version").startsWith("6."));
     return new Acl(features, settings.acl().prefixes(), !redis6);
   }
 
@@ -149,7 +149,7 @@ final class Doctor {
   }
 
   private void tryOperations() throws InterruptedException {
-    terminal.progress("trying real operations");
+    terminal.showProgress("trying real operations");
     Trial trial = new Trial(checks, settings.timeout());
     if (settings.usesCaches()) {
       for (String prefix : settings.acl().prefixes()) {
@@ -166,7 +166,7 @@ final class Doctor {
     if (settings.usesLeases() && !degradedRedlock) {
       var primaries =
           connectedServers.stream()
-              .filter(server -> !server.facts().isReplica())
+              .filter(server -> !server.serverInfo().isReplica())
               .map(ConnectedServer::connection)
               .toList();
       trial.attempt(
@@ -182,13 +182,13 @@ final class Doctor {
    * cluster node.
    */
   private boolean mustBePrimary(ConnectedServer server) {
-    return !server.facts().isCluster()
+    return !server.serverInfo().isCluster()
         && settings.address().redisUris().stream()
             .anyMatch(uri -> LettuceServers.address(uri).equals(server.address()));
   }
 
   private ServerInfo measureLatency(ConnectedServer server) {
-    ServerInfo facts = server.facts();
+    ServerInfo facts = server.serverInfo();
     List<Long> pings = new ArrayList<>();
     try {
       long begin = System.nanoTime();
@@ -199,7 +199,7 @@ final class Doctor {
           pings.add(System.nanoTime() - sent);
         }
         if (i % 10 == 0) {
-          terminal.progress(server.address() + ": PING " + i + " of " + settings.pings());
+          terminal.showProgress(server.address() + ": PING " + i + " of " + settings.pings());
         }
         if (System.nanoTime() - begin > LATENCY_TEST_MAX_NANOS) {
           break;
@@ -229,7 +229,7 @@ final class Doctor {
   private void awaitDriftInterval(List<ConnectedServer> all) throws InterruptedException {
     long last =
         all.stream()
-            .map(server -> server.facts().clock())
+            .map(server -> server.serverInfo().clock())
             .mapToLong(clock -> clock == null ? Long.MIN_VALUE : clock.atNanos())
             .max()
             .orElse(Long.MIN_VALUE);
@@ -240,7 +240,7 @@ final class Doctor {
   }
 
   private ServerInfo takeSecondClockReading(ConnectedServer server) {
-    ServerInfo facts = server.facts();
+    ServerInfo facts = server.serverInfo();
     ClockReading later = null;
     try {
       later = Discovery.readClock(server.connection());
@@ -259,13 +259,13 @@ final class Doctor {
   }
 
   private void scan(ConnectedServer server) throws InterruptedException {
-    if (settings.scanKeys() == 0) {
+    if (settings.maxKeysToScan() == 0) {
       return;
     }
     try {
       checks.checkKeys(
           server.address(),
-          new KeyScan(server.address(), settings.scanKeys(), settings.longestLease(), terminal)
+          new KeyScan(server.address(), settings.maxKeysToScan(), settings.longestLease(), terminal)
               .run(server.connection()));
     } catch (ExecutionException | RedisException e) {
       checks.add(

@@ -26,13 +26,13 @@ final class KeyScan {
   private static final int BATCH_SIZE = 1_000;
   private static final int MAX_EXAMPLES = 3;
 
-  private static final Duration LEASE_MAX = Duration.ofDays(1);
+  private static final Duration MAX_LEASE_TIME = Duration.ofDays(1);
 
-  /** The longest valid TTL of a load's lease key: ten times {@link #LEASE_MAX}. */
+  /** The longest valid TTL of a load's lease key: ten times {@link #MAX_LEASE_TIME}. */
   private static final Duration MAX_FILL_LEASE_TTL = Duration.ofDays(10);
 
   private final String address;
-  private final long limit;
+  private final long maxKeysToScan;
   private final Duration longestLease;
   private final Terminal terminal;
 
@@ -44,9 +44,9 @@ final class KeyScan {
   private long missingTtlCount;
   private long excessiveTtlCount;
 
-  KeyScan(String address, long limit, Duration longestLease, Terminal terminal) {
+  KeyScan(String address, long maxKeysToScan, Duration longestLease, Terminal terminal) {
     this.address = address;
-    this.limit = limit;
+    this.maxKeysToScan = maxKeysToScan;
     this.longestLease = longestLease;
     this.terminal = terminal;
   }
@@ -62,8 +62,9 @@ final class KeyScan {
       checkBatch(connection, batch.getKeys());
       scanned += BATCH_SIZE;
       cursor = batch;
-      terminal.progress(address + ": scanned " + Math.min(scanned, all) + " of " + all + " keys");
-    } while (!cursor.isFinished() && scanned < limit);
+      terminal.showProgress(
+          address + ": scanned " + Math.min(scanned, all) + " of " + all + " keys");
+    } while (!cursor.isFinished() && scanned < maxKeysToScan);
     return new KeyCounts(
         countsByRole,
         Math.min(scanned, all),
@@ -119,7 +120,7 @@ final class KeyScan {
 
   private long maxTtlMillis(Role role) {
     return switch (role) {
-      case LEASE -> LEASE_MAX.toMillis();
+      case LEASE -> MAX_LEASE_TIME.toMillis();
       case REDLOCK_LEASE -> longestLease.toMillis();
       case FILL_LEASE -> MAX_FILL_LEASE_TTL.toMillis();
       default -> Long.MAX_VALUE;

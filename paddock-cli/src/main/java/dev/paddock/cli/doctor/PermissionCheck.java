@@ -78,7 +78,7 @@ final class PermissionCheck {
   Finding run(String address) {
     Set<String> missing = new LinkedHashSet<>();
     try {
-      for (String template : acl.templates()) {
+      for (String template : acl.ruleTemplates()) {
         for (String prefix : acl.prefixes()) {
           if (isDenied(template, prefix)) {
             missing.add(Acl.rule(template, prefix));

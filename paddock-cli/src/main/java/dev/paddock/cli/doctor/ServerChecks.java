@@ -574,7 +574,7 @@ final class ServerChecks {
       } else {
         ok("clock", node.address(), ahead);
       }
-      checkDrift(node, clock, node.clockLater());
+      checkDrift(node, clock, node.secondClockReading());
     }
     checkSkew(nodes);
   }

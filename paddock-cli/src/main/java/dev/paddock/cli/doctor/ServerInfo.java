@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param info the fields of INFO
  * @param settings the results of CONFIG GET, or empty if it is denied
  * @param clock the clock reading at the start of the checks, or null if TIME failed
- * @param clockLater a second reading, for measuring drift
+ * @param secondClockReading a second reading, for measuring drift
  * @param pingNanos the PING round-trip times, in ascending order
  * @param cachedScripts how many of Paddock's scripts are cached, or null if unknown
  */
@@ -24,7 +24,7 @@ record ServerInfo(
     Map<String, String> info,
     Map<String, String> settings,
     @Nullable ClockReading clock,
-    @Nullable ClockReading clockLater,
+    @Nullable ClockReading secondClockReading,
     List<Long> pingNanos,
     @Nullable Long cachedScripts) {
 

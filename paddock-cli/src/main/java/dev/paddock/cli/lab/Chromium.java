@@ -53,7 +53,7 @@ final class Chromium implements AutoCloseable {
   private final Process process;
   private final WebSocket socket;
   private final AtomicLong lastCommandId = new AtomicLong();
-  private final ConcurrentMap<Long, CompletableFuture<Map<String, Object>>> pending =
+  private final ConcurrentMap<Long, CompletableFuture<Map<String, Object>>> pendingReplies =
       new ConcurrentHashMap<>();
   private final List<String> pageErrors = new CopyOnWriteArrayList<>();
   private @Nullable String session;
@@ -66,14 +66,15 @@ final class Chromium implements AutoCloseable {
   static @Nullable Path find() throws IOException {
     String named = System.getenv(PATH_VARIABLE);
     if (named != null && !named.isBlank()) {
-      Path found = named.contains(File.separator) ? executable(Path.of(named)) : onPath(named);
+      Path found =
+          named.contains(File.separator) ? executableOrNull(Path.of(named)) : findOnPath(named);
       if (found == null) {
         throw new IOException(PATH_VARIABLE + " names " + named + ", which is not executable");
       }
       return found;
     }
     for (String name : EXECUTABLE_NAMES) {
-      Path found = onPath(name);
+      Path found = findOnPath(name);
       if (found != null) {
         return found;
       }
@@ -81,10 +82,10 @@ final class Chromium implements AutoCloseable {
     return null;
   }
 
-  private static @Nullable Path onPath(String name) {
+  private static @Nullable Path findOnPath(String name) {
     String path = System.getenv("PATH");
     for (String folder : (path == null ? "" : path).split(File.pathSeparator, -1)) {
-      Path found = executable(Path.of(folder, name));
+      Path found = executableOrNull(Path.of(folder, name));
       if (found != null) {
         return found;
       }
@@ -92,7 +93,7 @@ final class Chromium implements AutoCloseable {
     return null;
   }
 
-  private static @Nullable Path executable(Path path) {
+  private static @Nullable Path executableOrNull(Path path) {
     return Files.isExecutable(path) && !Files.isDirectory(path) ? path : null;
   }
 
@@ -161,7 +162,7 @@ final class Chromium implements AutoCloseable {
     }
     IOException gone = new IOException("Chromium ended: " + String.join("; ", output));
     address.completeExceptionally(gone);
-    pending.values().forEach(each -> each.completeExceptionally(gone));
+    pendingReplies.values().forEach(each -> each.completeExceptionally(gone));
   }
 
   private WebSocket connect(URI address) throws IOException, InterruptedException {
@@ -196,12 +197,12 @@ final class Chromium implements AutoCloseable {
       message.put("sessionId", session);
     }
     CompletableFuture<Map<String, Object>> reply = new CompletableFuture<>();
-    pending.put(id, reply);
+    pendingReplies.put(id, reply);
     try {
       await(socket.sendText(Json.write(message), true), "a chance to send " + method);
       return await(reply, "a reply to " + method);
     } finally {
-      pending.remove(id);
+      pendingReplies.remove(id);
     }
   }
 
@@ -327,7 +328,7 @@ final class Chromium implements AutoCloseable {
     private void onMessage(String message) {
       Map<String, Object> json = Json.read(message, Map.class);
       if (json.get("id") instanceof Number id) {
-        CompletableFuture<Map<String, Object>> reply = pending.get(id.longValue());
+        CompletableFuture<Map<String, Object>> reply = pendingReplies.get(id.longValue());
         if (reply == null) {
           return;
         }
@@ -348,7 +349,7 @@ final class Chromium implements AutoCloseable {
 
     @Override
     public void onError(WebSocket webSocket, Throwable error) {
-      pending
+      pendingReplies
           .values()
           .forEach(each -> each.completeExceptionally(new IOException("Chromium: " + error)));
     }

@@ -99,7 +99,7 @@ final class Run {
   }
 
   /** Registers the current thread as the runner. Returns false if the run was already canceled. */
-  boolean begin() {
+  boolean tryBegin() {
     lock.lock();
     try {
       if (cancelled) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Executes runs one at a time, because competing for CPU would distort their results. Thread-safe.
  */
 final class RunQueue implements AutoCloseable {
-  private static final int MAX_RETAINED = 12;
+  private static final int MAX_RETAINED_RUNS = 12;
 
   private static final int MAX_QUEUED = 4;
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 30;
@@ -72,7 +72,7 @@ final class RunQueue implements AutoCloseable {
 
   private void evictOldRuns() {
     var each = runsById.values().iterator();
-    int over = runsById.size() - MAX_RETAINED;
+    int over = runsById.size() - MAX_RETAINED_RUNS;
     while (over > 0 && each.hasNext()) {
       if (each.next().isOver()) {
         each.remove();
@@ -83,7 +83,7 @@ final class RunQueue implements AutoCloseable {
 
   private void run(Run run) {
     try {
-      if (run.begin()) {
+      if (run.tryBegin()) {
         demo.run(run.plan(), run::publish, run::isCancelled);
       }
     } catch (InterruptedException e) {
@@ -95,13 +95,13 @@ final class RunQueue implements AutoCloseable {
       }
       // If the user canceled only this run, the thread continues with the next run.
     } catch (RuntimeException e) {
-      run.publish(error("failed: " + e));
+      run.publish(errorEvent("failed: " + e));
     } finally {
       run.end();
     }
   }
 
-  private static String error(String text) {
+  private static String errorEvent(String text) {
     return Json.write(Map.of("t", "error", "text", text));
   }
 

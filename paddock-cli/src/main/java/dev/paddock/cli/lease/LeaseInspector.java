@@ -92,7 +92,7 @@ final class LeaseInspector implements AutoCloseable {
   }
 
   void warnOfReplica(Terminal terminal) {
-    masters.warnOfReplica(terminal);
+    masters.warnIfReplica(terminal);
   }
 
   LeaseView inspect(String name) {
@@ -176,7 +176,7 @@ final class LeaseInspector implements AutoCloseable {
         complete &= scanServer(one, limit, names, terminal);
       }
     } finally {
-      terminal.endProgress();
+      terminal.eraseProgress();
     }
     return new ScanResult(List.copyOf(names), complete);
   }
@@ -203,7 +203,8 @@ final class LeaseInspector implements AutoCloseable {
       }
       scanned += BATCH_SIZE;
       cursor = batch;
-      terminal.progress("scanned about " + scanned + " keys, " + names.size() + " leases so far");
+      terminal.showProgress(
+          "scanned about " + scanned + " keys, " + names.size() + " leases so far");
     } while (!cursor.isFinished() && scanned < limit);
     return cursor.isFinished();
   }

@@ -36,7 +36,7 @@ record LeaseView(
    */
   private static final Duration NO_EXPIRY = Duration.ofMillis(Long.MAX_VALUE);
 
-  private static Duration remainingOn(LeaseInspection.Node node) {
+  private static Duration remainingTimeOn(LeaseInspection.Node node) {
     return node.owner() != null && node.remaining().isZero() ? NO_EXPIRY : node.remaining();
   }
 
@@ -79,7 +79,7 @@ record LeaseView(
                         address(node),
                         node.owner(),
                         Long.toString(node.token()),
-                        remainingOn(node).equals(NO_EXPIRY) ? -1 : node.remaining().toMillis(),
+                        remainingTimeOn(node).equals(NO_EXPIRY) ? -1 : node.remaining().toMillis(),
                         node.error(),
                         node.holder()))
             .toList(),
@@ -119,7 +119,7 @@ record LeaseView(
     List<Duration> lives =
         inspection.nodes().stream()
             .filter(node -> node.owner() != null)
-            .map(LeaseView::remainingOn)
+            .map(LeaseView::remainingTimeOn)
             .sorted()
             .toList();
     if (lives.isEmpty()) {
@@ -165,7 +165,7 @@ record LeaseView(
           .append(Objects.requireNonNullElse(node.owner(), "-"))
           .append(' ')
           .append(node.token())
-          .append(remainingOn(node).equals(NO_EXPIRY) ? " for ever" : "")
+          .append(remainingTimeOn(node).equals(NO_EXPIRY) ? " for ever" : "")
           .append(' ')
           .append(Objects.requireNonNullElse(node.error(), ""));
     }
@@ -204,7 +204,7 @@ record LeaseView(
               address(node),
               held ? String.valueOf(node.owner()) : node.error() == null ? "nobody" : "?",
               held ? Long.toString(node.token()) : "",
-              held ? formatRemaining(remainingOn(node)) : ""));
+              held ? formatRemaining(remainingTimeOn(node)) : ""));
       if (node.error() != null) {
         terminal.println("  " + terminal.styled("fg(yellow)", node.error()));
       }

@@ -26,7 +26,7 @@ final class AdminCommands {
     return retry(server, console -> console.command(words));
   }
 
-  static String text(RedisServerProcess server, Object... words) {
+  static String commandAsText(RedisServerProcess server, Object... words) {
     return requireNonNull(retry(server, console -> console.text(words)));
   }
 

@@ -42,7 +42,7 @@ final class CacheWorkload {
   }
 
   private static final String CANARY = "anchor";
-  private static final long REPORT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long UNPROTECTED_REPORT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int LOAD_FAILURE_PERCENT = 1;
   private static final int ALLOW_DEGRADED_LOAD_PERCENT = 20;
   private static final int MAX_BUFFERED_READS = 200;
@@ -53,7 +53,7 @@ final class CacheWorkload {
   private final AtomicBoolean stopping;
   private final AtomicLong lastLoadId = new AtomicLong();
   private final AtomicLong lastUnprotectedReportNanos =
-      new AtomicLong(System.nanoTime() - REPORT_INTERVAL_NANOS);
+      new AtomicLong(System.nanoTime() - UNPROTECTED_REPORT_INTERVAL_NANOS);
 
   private final ReentrantLock bufferedReadsLock = new ReentrantLock();
   private List<long[]> bufferedReads = new ArrayList<>();
@@ -100,7 +100,7 @@ final class CacheWorkload {
 
   private void reportUnprotected(long now, String reason) {
     long last = lastUnprotectedReportNanos.get();
-    if (now - last >= REPORT_INTERVAL_NANOS
+    if (now - last >= UNPROTECTED_REPORT_INTERVAL_NANOS
         && lastUnprotectedReportNanos.compareAndSet(last, now)) {
       messages.accept(new WorkerMessage.Unprotected(now, reason));
     }
@@ -169,12 +169,12 @@ final class CacheWorkload {
   private void readUntilStopped(List<Cache<Integer, Long>> caches, SplittableRandom random) {
     while (!stopping.get()) {
       int key = random.nextInt(Parameters.KEY_COUNT);
-      call(caches.get(key % 2), key, random);
+      readAndRecord(caches.get(key % 2), key, random);
       pause(random.nextInt(5, 40));
     }
   }
 
-  private void call(Cache<Integer, Long> cache, int key, SplittableRandom random) {
+  private void readAndRecord(Cache<Integer, Long> cache, int key, SplittableRandom random) {
     CallOptions<Integer, Long> options = cache.options();
     if (random.nextInt(100) < ALLOW_DEGRADED_LOAD_PERCENT) {
       options = options.otherwise(Otherwise.loadDegraded());

@@ -82,12 +82,14 @@ final class ClusterDeployment implements Deployment {
   public void failOver(SplittableRandom random) {
     List<RedisServerProcess> replicas =
         cluster.nodes().stream()
-            .filter(node -> AdminCommands.text(node, "INFO", "replication").contains("role:slave"))
+            .filter(
+                node ->
+                    AdminCommands.commandAsText(node, "INFO", "replication").contains("role:slave"))
             .toList();
     RedisServerProcess replica = replicas.get(random.nextInt(replicas.size()));
     Deployment.retryFailover(
         () -> AdminCommands.command(replica, "CLUSTER", "FAILOVER"),
-        () -> AdminCommands.text(replica, "INFO", "replication").contains("role:master"));
+        () -> AdminCommands.commandAsText(replica, "INFO", "replication").contains("role:master"));
     cluster.awaitStable();
   }
 

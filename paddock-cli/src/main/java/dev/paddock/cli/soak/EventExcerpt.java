@@ -23,7 +23,7 @@ final class EventExcerpt {
 
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-  private record Event(long atNanos, String what) {}
+  private record Event(long atNanos, String description) {}
 
   private final long violationNanos;
   private final List<Event> events = new ArrayList<>();
@@ -55,7 +55,7 @@ final class EventExcerpt {
                     Locale.ROOT,
                     "%+8.3f s  %s",
                     Parameters.nanosToSeconds(event.atNanos - violationNanos),
-                    event.what))
+                    event.description))
         .toList();
   }
 }

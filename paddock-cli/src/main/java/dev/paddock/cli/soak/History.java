@@ -38,20 +38,20 @@ final class History {
   private final Map<String, LoadCheck.Load> runningLoads = new HashMap<>();
   private final Map<String, LoadCheck.Load> latestLoads = new HashMap<>();
   private final Map<Integer, List<LoadCheck.Reason>> invalidations = new HashMap<>();
-  private final Map<String, Integer> pendingInvalidations = new HashMap<>();
+  private final Map<String, Integer> pendingInvalidationIndexByWorker = new HashMap<>();
   private final Map<Integer, List<FreshnessCheck.Invalidation>> ackedInvalidations =
       new HashMap<>();
   private final Map<String, List<Interval>> stalls = new HashMap<>();
-  private final Map<String, List<Long>> unleasedCauseTimes = new HashMap<>();
+  private final Map<String, List<Long>> unleasedLoadCauseTimes = new HashMap<>();
   private final Map<String, NavigableSet<Long>> outageReadTimes = new HashMap<>();
   private final List<Interval> canaryPuts = new ArrayList<>();
-  private final List<Interval> canaryRemovals = new ArrayList<>();
+  private final List<Interval> failedCanaryPutPeriods = new ArrayList<>();
   private final List<Interval> canaryMisses = new ArrayList<>();
   private final Map<Integer, List<RegisterCheck.Update>> fencedUpdates = new TreeMap<>();
   private final Map<Integer, List<RegisterCheck.Update>> unfencedUpdates = new TreeMap<>();
   private final Map<String, Long> counts = new TreeMap<>();
   private final List<Violation> violations = new ArrayList<>();
-  private List<Call> calls = new ArrayList<>();
+  private List<Call> uncheckedCalls = new ArrayList<>();
   private final Set<String> expectedInRecovery = new TreeSet<>();
   private final Set<String> seenInRecovery = new HashSet<>();
   private @Nullable Interval recoveryPeriod;
@@ -87,21 +87,21 @@ final class History {
 
   /** A period that has started and lasts until {@link #end} is called. */
   final class OpenPeriod {
-    private final long from;
-    private final List<List<Interval>> lists;
+    private final long startNanos;
+    private final List<List<Interval>> periodLists;
 
-    private OpenPeriod(long from, List<List<Interval>> lists) {
-      this.from = from;
-      this.lists = lists;
-      lists.forEach(list -> list.add(new Interval(from, Long.MAX_VALUE)));
+    private OpenPeriod(long startNanos, List<List<Interval>> periodLists) {
+      this.startNanos = startNanos;
+      this.periodLists = periodLists;
+      periodLists.forEach(list -> list.add(new Interval(startNanos, Long.MAX_VALUE)));
     }
 
     void end(long to) {
       lock.lock();
       try {
-        for (List<Interval> list : lists) {
-          list.remove(new Interval(from, Long.MAX_VALUE));
-          list.add(new Interval(from, to));
+        for (List<Interval> list : periodLists) {
+          list.remove(new Interval(startNanos, Long.MAX_VALUE));
+          list.add(new Interval(startNanos, to));
         }
       } finally {
         lock.unlock();
@@ -231,12 +231,12 @@ final class History {
       }
       // Accept the lost lease as a reason for loading without a lease. If a worker is paused just
       // after it acquires a lease, the lease can expire before the load starts.
-      unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.atNanos());
+      unleasedLoadCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.atNanos());
       counts.merge("leasesLost", 1L, Long::sum);
     } else if (message instanceof WorkerMessage.Invalidating begins) {
       List<LoadCheck.Reason> all =
           invalidations.computeIfAbsent(begins.key(), key -> new ArrayList<>());
-      pendingInvalidations.put(worker, all.size());
+      pendingInvalidationIndexByWorker.put(worker, all.size());
       all.add(new LoadCheck.Reason("invalidated", begins.atNanos(), Long.MAX_VALUE));
     } else if (message instanceof WorkerMessage.Invalidated invalidated) {
       recordInvalidation(worker, invalidated);
@@ -245,7 +245,9 @@ final class History {
           .computeIfAbsent(worker, name -> new ArrayList<>())
           .add(new Interval(stall.from(), stall.to()));
     } else if (message instanceof WorkerMessage.Unprotected cause) {
-      unleasedCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(cause.atNanos());
+      unleasedLoadCauseTimes
+          .computeIfAbsent(worker, name -> new ArrayList<>())
+          .add(cause.atNanos());
     } else if (message instanceof WorkerMessage.OutageServed served) {
       outageReadTimes
           .computeIfAbsent(worker + "/" + served.key(), key -> new TreeSet<>())
@@ -254,7 +256,7 @@ final class History {
       if (put.acknowledged()) {
         canaryPuts.add(new Interval(put.startNanos(), put.endNanos()));
       } else {
-        canaryRemovals.add(
+        failedCanaryPutPeriods.add(
             new Interval(put.startNanos(), put.endNanos() + FAILED_PUT_INVALIDATION_WINDOW_NANOS));
       }
     } else if (message instanceof WorkerMessage.CanaryMissed miss) {
@@ -272,7 +274,7 @@ final class History {
     for (int i = 0;
         i + WorkerMessage.Reads.ROW_WIDTH <= rows.length;
         i += WorkerMessage.Reads.ROW_WIDTH) {
-      calls.add(new Call(worker, (int) rows[i], rows[i + 1], rows[i + 2], rows[i + 3]));
+      uncheckedCalls.add(new Call(worker, (int) rows[i], rows[i + 1], rows[i + 2], rows[i + 3]));
       counts.merge("calls", 1L, Long::sum);
     }
   }
@@ -295,7 +297,7 @@ final class History {
       counts.merge("invalidationsUnacknowledged", 1L, Long::sum);
       return;
     }
-    Integer index = pendingInvalidations.remove(worker);
+    Integer index = pendingInvalidationIndexByWorker.remove(worker);
     if (index != null) {
       reasons.set(
           index, new LoadCheck.Reason("invalidated", message.startNanos(), message.endNanos()));
@@ -355,14 +357,14 @@ final class History {
     lock.lock();
     try {
       List<Call> left = new ArrayList<>();
-      for (Call call : calls) {
+      for (Call call : uncheckedCalls) {
         if (call.endNanos >= until) {
           left.add(call);
         } else if (call.endNanos < cutoffNanos) {
           check(call);
         }
       }
-      calls = left;
+      uncheckedCalls = left;
       ackedInvalidations.values().forEach(all -> pruneInvalidations(all, until));
     } finally {
       lock.unlock();
@@ -438,7 +440,7 @@ final class History {
             .forEach(found -> add(found.withEvents(keyEvents(ofKey.get(0).key, found.atNanos()))));
       }
       List<Interval> without = new ArrayList<>(dataLossPeriods);
-      without.addAll(canaryRemovals);
+      without.addAll(failedCanaryPutPeriods);
       CanaryCheck.check(canaryPuts, canaryMisses, without)
           .forEach(found -> add(found.withEvents(canaryEvents(found.atNanos()))));
       checkRecovery();
@@ -474,12 +476,12 @@ final class History {
       recent.add(load.fillEndNanos, whose + ": its fill outcome is " + load.fillOutcome);
     }
     for (LoadCheck.Reason reason : invalidations.getOrDefault(key, List.of())) {
-      if (reason.what().equals("invalidated")) {
+      if (reason.description().equals("invalidated")) {
         recent.add(reason.from(), "an invalidation begins");
         recent.add(reason.to(), "an invalidation is acknowledged");
       }
     }
-    for (Call call : calls) {
+    for (Call call : uncheckedCalls) {
       if (call.key == key && call.result > 0) {
         recent.add(
             call.startNanos,
@@ -500,7 +502,7 @@ final class History {
     for (Interval put : canaryPuts) {
       recent.add(put.to(), "a put is acknowledged");
     }
-    for (Interval removal : canaryRemovals) {
+    for (Interval removal : failedCanaryPutPeriods) {
       recent.add(removal.from(), "a put begins that will fail, and may remove the value");
     }
     for (Interval miss : canaryMisses) {
@@ -531,7 +533,7 @@ final class History {
   }
 
   private boolean hasUnleasedLoadCause(String worker, long from, long to) {
-    return unleasedCauseTimes.getOrDefault(worker, List.of()).stream()
+    return unleasedLoadCauseTimes.getOrDefault(worker, List.of()).stream()
         .anyMatch(at -> from <= at && at <= to);
   }
 

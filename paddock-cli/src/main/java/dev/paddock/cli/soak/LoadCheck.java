@@ -62,7 +62,7 @@ final class LoadCheck {
   }
 
   /** An event that justifies one more load, and the interval in which it may have occurred. */
-  record Reason(String what, long from, long to) {}
+  record Reason(String description, long from, long to) {}
 
   /**
    * The result of checking one key.
@@ -76,7 +76,7 @@ final class LoadCheck {
   private LoadCheck() {}
 
   /** Derives reasons for reloading a key from the outcomes of its earlier loads. */
-  static List<Reason> reasons(List<Load> loads) {
+  static List<Reason> reloadReasons(List<Load> loads) {
     List<Reason> reasons = new ArrayList<>();
     for (Load load : loads) {
       if (load.leaseLostNanos != NEVER) {
@@ -106,7 +106,7 @@ final class LoadCheck {
       UnleasedLoadCauses causes) {
     List<Load> ordered = new ArrayList<>(loads);
     ordered.sort(Comparator.comparingLong(load -> load.startNanos));
-    List<Reason> unused = reasons(ordered);
+    List<Reason> unused = reloadReasons(ordered);
     unused.addAll(invalidations);
     unused.sort(Comparator.comparingLong(Reason::to));
     List<Violation> violations = new ArrayList<>();

@@ -33,7 +33,7 @@ import org.h2.jdbcx.JdbcConnectionPool;
  * loses writes.
  */
 final class OutboxSoak {
-  private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
+  private static final Duration SENTINEL_DOWN_AFTER = Duration.ofSeconds(3);
   private static final int ROUNDS = RedisFault.values().length;
   private static final int UPDATES_PER_ROUND = OutboxReport.MIN_UPDATES / ROUNDS + 1;
   private static final int UPDATES_DURING_FAULT = 500;
@@ -57,11 +57,11 @@ final class OutboxSoak {
   private final Connection connection;
   private final SentinelGroup redis;
   private final List<ChildJvm> writers = new ArrayList<>();
-  private final Semaphore ready = new Semaphore(0);
-  private final Semaphore stalled = new Semaphore(0);
+  private final Semaphore readyWriters = new Semaphore(0);
+  private final Semaphore stalledWriterThreads = new Semaphore(0);
   private volatile boolean writerFailed;
   private int firstKey;
-  private int startedCount;
+  private int startedWriterCount;
 
   private OutboxSoak(
       long seed,
@@ -86,7 +86,7 @@ final class OutboxSoak {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
     try (Database database = Database.startPostgres(folder);
         Connection connection = database.connect();
-        SentinelGroup redis = SentinelGroup.start(DOWN_AFTER)) {
+        SentinelGroup redis = SentinelGroup.start(SENTINEL_DOWN_AFTER)) {
       return new OutboxSoak(seed, progress, database, connection, redis).runRounds();
     } finally {
       Soak.deleteRecursively(folder);
@@ -95,7 +95,7 @@ final class OutboxSoak {
 
   private OutboxReport runRounds() throws IOException, SQLException, InterruptedException {
     OutboxItems.createTable(connection, (ROUNDS + 1) * OutboxItems.KEYS_PER_ROUND);
-    JdbcConnectionPool pool = OutboxWriter.pool(database.url());
+    JdbcConnectionPool pool = OutboxWriter.newConnectionPool(database.url());
     try {
       Outbox.createTable(pool);
       // Connect once now, so that the JVM's slow first connection does not count as recovery time.
@@ -112,7 +112,7 @@ final class OutboxSoak {
       }
       return OutboxReport.of(seed, database.name(), rounds);
     } finally {
-      writers.forEach(ChildJvm::destroy);
+      writers.forEach(ChildJvm::killWithoutWaiting);
       pool.dispose();
     }
   }
@@ -209,9 +209,9 @@ final class OutboxSoak {
           @Override
           public void onLine(String line) {
             if (line.equals(OutboxWriter.READY)) {
-              ready.release();
+              readyWriters.release();
             } else if (line.equals(OutboxWriter.STALLED)) {
-              stalled.release();
+              stalledWriterThreads.release();
             }
           }
 
@@ -223,22 +223,22 @@ final class OutboxSoak {
           @Override
           public void onUnexpectedEnd() {
             writerFailed = true;
-            ready.release();
+            readyWriters.release();
           }
         };
-    startedCount++;
+    startedWriterCount++;
     ChildJvm writer =
-        Subcommands.start("writer " + startedCount, "soak-worker", listener, progress);
+        Subcommands.start("writer " + startedWriterCount, "soak-worker", listener, progress);
     writers.add(writer);
     configureWriter(writer, false);
-    if (!ready.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS) || writerFailed) {
+    if (!readyWriters.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS) || writerFailed) {
       throw new SoakException("a writer did not start");
     }
   }
 
   private void killOldestWriter() throws IOException, InterruptedException {
     configureWriter(writers.get(0), true);
-    if (!stalled.tryAcquire(OutboxWriter.THREADS, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+    if (!stalledWriterThreads.tryAcquire(OutboxWriter.THREADS, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new SoakException("a writer did not reach its next commit");
     }
     writers.remove(0).kill();
@@ -252,6 +252,6 @@ final class OutboxSoak {
     writer.sendLine(
         Json.write(
             new Instruction.ConfigureWriter(
-                seed + startedCount, redis.uri(), database.url(), firstKey, stall, pids)));
+                seed + startedWriterCount, redis.uri(), database.url(), firstKey, stall, pids)));
   }
 }

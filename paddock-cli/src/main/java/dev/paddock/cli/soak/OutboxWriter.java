@@ -37,13 +37,13 @@ final class OutboxWriter {
     this.instruction = instruction;
     this.output = output;
     Connections.silenceLettuce();
-    pool = pool(instruction.databaseUrl());
+    pool = newConnectionPool(instruction.databaseUrl());
     Paddock paddock = Paddock.connect(instruction.redisUri());
     items = new OutboxItems(paddock);
     outbox = Outbox.newBuilder("soak", pool, paddock).build();
   }
 
-  static JdbcConnectionPool pool(String url) {
+  static JdbcConnectionPool newConnectionPool(String url) {
     PGConnectionPoolDataSource source = new PGConnectionPoolDataSource();
     source.setUrl(url);
     return JdbcConnectionPool.create(source);
@@ -53,7 +53,7 @@ final class OutboxWriter {
     SplittableRandom seeds = new SplittableRandom(instruction.seed());
     for (int i = 0; i < THREADS; i++) {
       SplittableRandom random = seeds.split();
-      Thread thread = new Thread(() -> work(random), "writer-" + i);
+      Thread thread = new Thread(() -> writeUntilStalled(random), "writer-" + i);
       thread.setDaemon(true);
       thread.start();
     }
@@ -63,7 +63,7 @@ final class OutboxWriter {
     }
   }
 
-  private void work(SplittableRandom random) {
+  private void writeUntilStalled(SplittableRandom random) {
     try {
       while (write(instruction.firstKey() + random.nextInt(OutboxItems.KEYS_PER_ROUND))) {
         Deployment.pause(PAUSE_MILLIS);

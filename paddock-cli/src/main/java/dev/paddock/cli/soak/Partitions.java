@@ -50,7 +50,7 @@ final class Partitions {
    * @param folder where to write the server's wrapper script
    * @throws SoakException if packets cannot be dropped on this machine
    */
-  static Partitions inOwnNetwork(Path folder) throws InterruptedException {
+  static Partitions setUpInNamespace(Path folder) throws InterruptedException {
     if (!run("ip", "-o", "link", "show", "up").isBlank()) {
       throw new SoakException(
           "requires a network namespace, which ./paddock soak creates when run as root with nft installed");
@@ -59,7 +59,7 @@ final class Partitions {
     run("setpriv", "--regid=" + BASE_GROUP_ID, "--clear-groups", "true");
     Partitions partitions = new Partitions(folder);
     // Fail now instead of mid-run if the kernel lacks a required feature.
-    partitions.drop("meta skgid " + BASE_GROUP_ID);
+    partitions.dropPackets("meta skgid " + BASE_GROUP_ID);
     partitions.heal();
     return partitions;
   }
@@ -78,7 +78,7 @@ final class Partitions {
   }
 
   /** Writes a script that runs the server under its own group ID, for the firewall rules. */
-  Path wrapperScript(Path server) throws IOException {
+  Path writeWrapperScript(Path server) throws IOException {
     Path script = folder.resolve("server-in-own-group");
     Files.writeString(
         script,
@@ -92,13 +92,13 @@ final class Partitions {
 
   /** Cuts a server off from servers and workers. */
   void isolateFromAll(RedisServerProcess server) throws InterruptedException {
-    drop(sentBy(server), "tcp dport " + ports(server));
+    dropPackets(senderMatch(server), "tcp dport " + ports(server));
   }
 
   /** Cuts a server off from other servers and Sentinels; workers still reach it. */
   void isolateFromServers(RedisServerProcess server) throws InterruptedException {
-    drop(
-        sentBy(server) + " tcp sport != " + server.port(),
+    dropPackets(
+        senderMatch(server) + " tcp sport != " + server.port(),
         "meta skgid > " + BASE_GROUP_ID + " tcp dport " + ports(server));
   }
 
@@ -106,17 +106,17 @@ final class Partitions {
     run("nft", "delete table " + NFT_TABLE);
   }
 
-  private static String sentBy(RedisServerProcess server) {
+  private static String senderMatch(RedisServerProcess server) {
     return "meta skgid " + (BASE_GROUP_ID + server.pid());
   }
 
   private static String ports(RedisServerProcess server) {
-    return AdminCommands.text(server, "INFO", "cluster").contains("cluster_enabled:1")
+    return AdminCommands.commandAsText(server, "INFO", "cluster").contains("cluster_enabled:1")
         ? "{" + server.port() + "," + (server.port() + CLUSTER_BUS_OFFSET) + "}"
         : Integer.toString(server.port());
   }
 
-  private void drop(String... matches) throws InterruptedException {
+  private void dropPackets(String... matches) throws InterruptedException {
     connectionMark++;
     StringBuilder rules = new StringBuilder();
     for (String match : matches) {

@@ -38,14 +38,17 @@ final class RegisterWorkload {
 
   private final Consumer<WorkerMessage> messages;
   private final Counters counts;
-  private final String url;
+  private final String databaseUrl;
   private final AtomicBoolean stopping;
 
   RegisterWorkload(
-      Consumer<WorkerMessage> messages, Counters counts, String url, AtomicBoolean stopping) {
+      Consumer<WorkerMessage> messages,
+      Counters counts,
+      String databaseUrl,
+      AtomicBoolean stopping) {
     this.messages = messages;
     this.counts = counts;
-    this.url = url;
+    this.databaseUrl = databaseUrl;
     this.stopping = stopping;
   }
 
@@ -109,7 +112,7 @@ final class RegisterWorkload {
       LeaseLock lock, boolean fenced, int register, SplittableRandom random) {
     String name = table(fenced) + "_" + register;
     while (!stopping.get()) {
-      try (Connection connection = DriverManager.getConnection(url)) {
+      try (Connection connection = DriverManager.getConnection(databaseUrl)) {
         while (!stopping.get()) {
           try {
             increment(lock, name, connection, fenced, register, random);
@@ -142,7 +145,7 @@ final class RegisterWorkload {
       if (fenced && !passFence(connection, name, lease)) {
         counts.increment("registers.rejectedAtRead");
         messages.accept(
-            updateMessage(true, register, lease, 0, WorkerMessage.WriteOutcome.REJECTED));
+            newUpdateMessage(true, register, lease, 0, WorkerMessage.WriteOutcome.REJECTED));
         return;
       }
       long value = read(connection, fenced, register) + 1;
@@ -155,14 +158,14 @@ final class RegisterWorkload {
         outcome = write(connection, name, lease, fenced, register, value);
       } catch (SQLException e) {
         messages.accept(
-            updateMessage(fenced, register, lease, value, WorkerMessage.WriteOutcome.UNKNOWN));
+            newUpdateMessage(fenced, register, lease, value, WorkerMessage.WriteOutcome.UNKNOWN));
         throw e;
       }
-      messages.accept(updateMessage(fenced, register, lease, value, outcome));
+      messages.accept(newUpdateMessage(fenced, register, lease, value, outcome));
     }
   }
 
-  private static WorkerMessage.RegisterUpdate updateMessage(
+  private static WorkerMessage.RegisterUpdate newUpdateMessage(
       boolean fenced, int register, Lease lease, long value, WorkerMessage.WriteOutcome outcome) {
     return new WorkerMessage.RegisterUpdate(
         fenced, register, lease.fencingToken(), value, System.nanoTime(), outcome);

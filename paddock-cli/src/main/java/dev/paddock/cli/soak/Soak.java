@@ -103,7 +103,7 @@ final class Soak implements AutoCloseable {
               .toPlainString());
       command.append(" --seed ").append(seed);
       if (topologies.size() == 1) {
-        command.append(" --topology ").append(topologies.get(0).option());
+        command.append(" --topology ").append(topologies.get(0).optionValue());
       }
       if (!stampede || !register) {
         command.append(" --workload ").append(stampede ? "stampede" : "register");
@@ -134,7 +134,7 @@ final class Soak implements AutoCloseable {
 
   private @Nullable Partitions trySetUpPartitions() throws InterruptedException {
     try {
-      return Partitions.inOwnNetwork(folder);
+      return Partitions.setUpInNamespace(folder);
     } catch (SoakException e) {
       unavailableFaults.put(Fault.PARTITION, String.valueOf(e.getMessage()));
       unavailableFaults.put(Fault.SPLIT_BRAIN, String.valueOf(e.getMessage()));
@@ -145,7 +145,7 @@ final class Soak implements AutoCloseable {
   private @Nullable ServerClocks trySetUpClocks() throws IOException {
     try {
       ServerClocks found = ServerClocks.in(Files.createDirectory(folder.resolve("clocks")));
-      checkClocks(found);
+      verifyClockJumpsWork(found);
       return found;
     } catch (IllegalStateException e) {
       unavailableFaults.put(Fault.CLOCK_JUMP, String.valueOf(e.getMessage()));
@@ -161,10 +161,10 @@ final class Soak implements AutoCloseable {
     Path server = clocks == null ? null : clocks.program(RedisServerProcess.installed());
     return partitions == null
         ? server
-        : partitions.wrapperScript(server == null ? RedisServerProcess.bundled() : server);
+        : partitions.writeWrapperScript(server == null ? RedisServerProcess.bundled() : server);
   }
 
-  private static void checkClocks(ServerClocks clocks) {
+  private static void verifyClockJumpsWork(ServerClocks clocks) {
     try (RedisServerProcess server =
         RedisServerProcess.start(clocks.program(RedisServerProcess.installed()))) {
       clocks.set(server.port(), Duration.ofDays(1));
@@ -193,7 +193,7 @@ final class Soak implements AutoCloseable {
   void destroyWorkers() {
     WorkerPool running = workerPool;
     if (running != null) {
-      running.destroy();
+      running.killAll();
     }
   }
 
@@ -233,11 +233,12 @@ final class Soak implements AutoCloseable {
       throws IOException, SQLException {
     long nanos =
         (long) (settings.minutes() * TimeUnit.MINUTES.toNanos(1) / settings.topologies().size());
-    SplittableRandom seeds = new SplittableRandom(settings.seed() + topology.option().hashCode());
+    SplittableRandom seeds =
+        new SplittableRandom(settings.seed() + topology.optionValue().hashCode());
     progress.println("Starting " + topology.description() + ".");
     History history = new History();
     currentHistory = history;
-    Path source = folder.resolve("source-" + topology.option());
+    Path source = folder.resolve("source-" + topology.optionValue());
     long startNanos = System.nanoTime();
     long sourceLoads = 0;
     FaultInjector injector = null;
@@ -440,7 +441,7 @@ final class Soak implements AutoCloseable {
           }
         });
     return new Report.TopologyResult(
-        topology.option(),
+        topology.optionValue(),
         topology.description(),
         seconds,
         WORKERS,

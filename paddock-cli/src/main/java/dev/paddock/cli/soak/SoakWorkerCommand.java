@@ -65,7 +65,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     } catch (RuntimeException e) {
       send(new WorkerMessage.Failed(e.toString()));
     }
-    Thread closing = daemon("close", () -> open.forEach(SoakWorkerCommand::close));
+    Thread closing = daemon("close", () -> open.forEach(SoakWorkerCommand::closeQuietly));
     closing.start();
     try {
       closing.join(TimeUnit.SECONDS.toMillis(2));
@@ -149,7 +149,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     send(new WorkerMessage.Done(counts.snapshot()));
   }
 
-  private static void close(AutoCloseable each) {
+  private static void closeQuietly(AutoCloseable each) {
     try {
       each.close();
     } catch (Exception e) {

@@ -20,7 +20,7 @@ enum Topology {
     this.description = description;
   }
 
-  String option() {
+  String optionValue() {
     return name().toLowerCase(Locale.ROOT);
   }
 
@@ -39,7 +39,7 @@ enum Topology {
       return List.of(values());
     }
     return Arrays.stream(values())
-        .filter(each -> each.option().equals(option))
+        .filter(each -> each.optionValue().equals(option))
         .findFirst()
         .map(List::of)
         .orElse(null);

@@ -50,7 +50,7 @@ final class WorkerPool implements AutoCloseable {
   private final History history;
   private final PrintStream stderr;
   private final SplittableRandom seeds;
-  private final Instruction.Init init;
+  private final Instruction.Init initTemplate;
   private final Supplier<List<Long>> pids;
   private boolean closed;
   private int startedCount;
@@ -59,20 +59,20 @@ final class WorkerPool implements AutoCloseable {
    * Creates an empty pool.
    *
    * @param stderr receives the workers' standard error
-   * @param init the template for each worker's first instruction; the seed, proxies and PIDs are
-   *     replaced
+   * @param initTemplate the template for each worker's first instruction; the seed, proxies and
+   *     PIDs are replaced
    * @param pids supplies the current server PIDs
    */
   WorkerPool(
       History history,
       PrintStream stderr,
       SplittableRandom seeds,
-      Instruction.Init init,
+      Instruction.Init initTemplate,
       Supplier<List<Long>> pids) {
     this.history = history;
     this.stderr = stderr;
     this.seeds = seeds;
-    this.init = init;
+    this.initTemplate = initTemplate;
     this.pids = pids;
   }
 
@@ -111,11 +111,11 @@ final class WorkerPool implements AutoCloseable {
           Json.write(
               new Instruction.Init(
                   seeds.nextLong(),
-                  init.topology(),
-                  init.uris(),
+                  initTemplate.topology(),
+                  initTemplate.uris(),
                   own == null ? Map.of() : own.ports(),
-                  init.sourceFile(),
-                  init.databaseUrl(),
+                  initTemplate.sourceFile(),
+                  initTemplate.databaseUrl(),
                   pids.get())));
       return worker;
     } finally {
@@ -232,11 +232,11 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  void destroy() {
+  void killAll() {
     startLock.lock();
     try {
       closed = true;
-      workers.forEach(worker -> worker.process().destroy());
+      workers.forEach(worker -> worker.process().killWithoutWaiting());
     } finally {
       startLock.unlock();
     }

@@ -98,7 +98,7 @@ public final class MasterConnections implements AutoCloseable {
     return all;
   }
 
-  public void warnOfReplica(Terminal terminal) {
+  public void warnIfReplica(Terminal terminal) {
     if (!address.isRedlock() && isReplica()) {
       terminal.printError(address + " is a replica and may be out of date; connect to the primary");
     }

@@ -58,19 +58,19 @@ public final class Terminal {
   }
 
   public void println(String line) {
-    endProgress();
+    eraseProgress();
     out.println(line);
     out.flush();
   }
 
   public void printError(String line) {
-    endProgress();
+    eraseProgress();
     err.println(line);
     err.flush();
   }
 
   /** Shows a progress line, which the next output overwrites. Does nothing without a terminal. */
-  public void progress(String text) {
+  public void showProgress(String text) {
     if (interactive) {
       String cut = text.length() > PROGRESS_WIDTH ? text.substring(0, PROGRESS_WIDTH) : text;
       err.print("\r" + cut + " ".repeat(PROGRESS_WIDTH - cut.length()) + "\r");
@@ -79,7 +79,7 @@ public final class Terminal {
     }
   }
 
-  public void endProgress() {
+  public void eraseProgress() {
     if (progressVisible) {
       err.print("\r" + " ".repeat(PROGRESS_WIDTH) + "\r");
       err.flush();
@@ -99,7 +99,7 @@ public final class Terminal {
     if (console == null) {
       return null;
     }
-    endProgress();
+    eraseProgress();
     String answer = console.readLine("%s [y/N] ", question);
     return answer != null && (answer.strip().equals("y") || answer.strip().equals("yes"));
   }

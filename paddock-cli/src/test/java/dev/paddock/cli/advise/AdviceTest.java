@@ -97,7 +97,7 @@ final class AdviceTest {
     Advice advice = new Advice(workload);
     for (boolean onePerProcess : new boolean[] {false, true}) {
       CacheAside aside = new CacheAside(workload, onePerProcess);
-      Duration time = Duration.ofMillis((long) (advice.expiryInterval() * 1_000 * 300));
+      Duration time = Duration.ofMillis((long) (advice.expiryIntervalSeconds() * 1_000 * 300));
       ask(aside.world.environment(), rate, processes, time, aside::request);
       double expected = onePerProcess ? advice.loadsWithSingleFlight() : advice.loadsUnprotected();
       assertThat(aside.expiries).isCloseTo(300, within(5));
@@ -174,7 +174,7 @@ final class AdviceTest {
         fleet.world.environment(),
         50,
         4,
-        Duration.ofMillis((long) (advice.expiryInterval() * 1_000 * expiries)),
+        Duration.ofMillis((long) (advice.expiryIntervalSeconds() * 1_000 * expiries)),
         fleet::request);
     assertThat((double) fleet.loadStarts.size()).isCloseTo(expiries, within(4.0));
     // Subtract the caller that runs the load, which is recorded as a waiter too.
@@ -194,7 +194,7 @@ final class AdviceTest {
     assertThat(advice.refreshTriggersPerExpiry(1)).isCloseTo(2.72, within(0.005));
     assertThat(advice.refreshTriggersPerExpiry(0.5)).isCloseTo(7.39, within(0.005));
     assertThat(advice.refreshTriggersPerExpiry(2)).isCloseTo(1.65, within(0.005));
-    assertThat(advice.refreshLeadTime(1)).isCloseTo(5.18, within(0.005));
+    assertThat(advice.refreshLeadSeconds(1)).isCloseTo(5.18, within(0.005));
   }
 
   /** From one load to the next it is the TTL and the load, less what was left at the refresh. */
@@ -210,14 +210,14 @@ final class AdviceTest {
         fleet.world.environment(),
         rate,
         2,
-        Duration.ofMillis((long) ((ttl + load - advice.refreshLeadTime(1)) * 1_000 * 150)),
+        Duration.ofMillis((long) ((ttl + load - advice.refreshLeadSeconds(1)) * 1_000 * 150)),
         fleet::request);
     List<Double> starts = fleet.loadStarts;
     double cycle = (starts.get(starts.size() - 1) - starts.get(0)) / (starts.size() - 1);
     double late = Math.exp(-rate * advice.clampedLoadSeconds()) / rate;
     // Allow four standard errors. One cycle's standard deviation is about 1.3 load times.
     assertThat(ttl + load - cycle)
-        .isCloseTo(advice.refreshLeadTime(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
+        .isCloseTo(advice.refreshLeadSeconds(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
     double met = fleet.waits.isEmpty() ? 0 : met(fleet);
     assertThat(met)
         .isCloseTo(

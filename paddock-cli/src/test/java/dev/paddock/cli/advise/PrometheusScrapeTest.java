@@ -85,7 +85,7 @@ final class PrometheusScrapeTest {
                 "process_uptime_seconds{instance=\"a\"} 5",
                 "process_uptime_seconds{instance=\"b\"} 9"));
     assertThatIllegalArgumentException()
-        .isThrownBy(federated::uptime)
+        .isThrownBy(federated::uptimeSeconds)
         .withMessageContaining("2 processes");
   }
 
@@ -93,6 +93,6 @@ final class PrometheusScrapeTest {
   void otherMetrics_mayHaveLongLabelsAndSpecialValues() {
     List<String> lines =
         List.of("x{a=\"" + "b\\n".repeat(50_000) + "\"} NaN", "y -Inf", "process_uptime_seconds 6");
-    assertThat(new PrometheusScrape(lines).uptime()).isEqualTo(6);
+    assertThat(new PrometheusScrape(lines).uptimeSeconds()).isEqualTo(6);
   }
 }

@@ -29,8 +29,8 @@ final class SteadyTrafficTest {
   @Test
   void source_twoQueries_shareItsCapacityOnceTheStallIsOver() {
     SaturatingSource database = new SaturatingSource(200, 1000, 500);
-    database.begin(load(1, 0));
-    database.begin(load(2, 0));
+    database.startQuery(load(1, 0));
+    database.startQuery(load(2, 0));
 
     assertThat(database.advanceTo(898)).isEmpty();
     assertThat(database.advanceTo(900))
@@ -40,7 +40,7 @@ final class SteadyTrafficTest {
   @Test
   void source_advancedLate_doesNoWorkAfterTheTimeout() {
     SaturatingSource database = new SaturatingSource(200, 1000, 900);
-    database.begin(load(1, 0));
+    database.startQuery(load(1, 0));
 
     assertThat(database.advanceTo(5000)).containsExactly(new Instruction.EndLoad(1, true));
   }
@@ -58,7 +58,7 @@ final class SteadyTrafficTest {
     for (long now = 0; now < 20_000_000; now += 10_000) {
       ends.addAll(database.advanceTo(now));
       if (now % 100_000 == 0) {
-        database.begin(load(now, now));
+        database.startQuery(load(now, now));
       }
     }
     return ends;

@@ -143,20 +143,28 @@ final class VerdictsTest {
 
   @Test
   void paddockKilled_otherThanTwoLoadsOrSurvivorWithoutValueOrTooLate_isNotMet() {
-    assertThat(Verdicts.paddockKilled(150, loads(2), answers(150), 500, 3350).met()).isTrue();
-    assertThat(Verdicts.paddockKilled(150, loads(1), answers(150), 500, 3350).met()).isFalse();
-    assertThat(Verdicts.paddockKilled(150, loads(3), answers(150), 500, 3350).met()).isFalse();
-    assertThat(Verdicts.paddockKilled(150, loads(2), answers(149), 500, 3350).met()).isFalse();
-    assertThat(Verdicts.paddockKilled(150, loads(2), answers(150), 3351, 3350).met()).isFalse();
+    assertThat(Verdicts.paddockKilledHolder(150, loads(2), answers(150), 500, 3350).met()).isTrue();
+    assertThat(Verdicts.paddockKilledHolder(150, loads(1), answers(150), 500, 3350).met())
+        .isFalse();
+    assertThat(Verdicts.paddockKilledHolder(150, loads(3), answers(150), 500, 3350).met())
+        .isFalse();
+    assertThat(Verdicts.paddockKilledHolder(150, loads(2), answers(149), 500, 3350).met())
+        .isFalse();
+    assertThat(Verdicts.paddockKilledHolder(150, loads(2), answers(150), 3351, 3350).met())
+        .isFalse();
   }
 
   @Test
   void paddockPaused_lateFillWinsOrOlderValueShows_isNotMet() {
-    assertThat(Verdicts.paddockPaused(4, "SUPERSEDED", "STORED_LATE", true, 0).met()).isTrue();
-    assertThat(Verdicts.paddockPaused(4, "STORED_LATE", "STORED_LATE", true, 0).met()).isFalse();
-    assertThat(Verdicts.paddockPaused(4, "SUPERSEDED", "STORED", true, 0).met()).isFalse();
-    assertThat(Verdicts.paddockPaused(4, "SUPERSEDED", "STORED_LATE", false, 0).met()).isFalse();
-    assertThat(Verdicts.paddockPaused(4, "SUPERSEDED", "STORED_LATE", true, 1).met()).isFalse();
+    assertThat(Verdicts.paddockPausedHolder(4, "SUPERSEDED", "STORED_LATE", true, 0).met())
+        .isTrue();
+    assertThat(Verdicts.paddockPausedHolder(4, "STORED_LATE", "STORED_LATE", true, 0).met())
+        .isFalse();
+    assertThat(Verdicts.paddockPausedHolder(4, "SUPERSEDED", "STORED", true, 0).met()).isFalse();
+    assertThat(Verdicts.paddockPausedHolder(4, "SUPERSEDED", "STORED_LATE", false, 0).met())
+        .isFalse();
+    assertThat(Verdicts.paddockPausedHolder(4, "SUPERSEDED", "STORED_LATE", true, 1).met())
+        .isFalse();
   }
 
   @Test
@@ -178,14 +186,14 @@ final class VerdictsTest {
 
   @Test
   void paddockChurn_oldAnswerOrErrorOrStoredValue_isNotMet() {
-    assertThat(Verdicts.paddockChurn(0, 900, 0, 36, 0, false).met()).isTrue();
-    assertThat(Verdicts.paddockChurn(0, 900, 1, 1, 1, false).observed())
+    assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 0, 36, 0, false).met()).isTrue();
+    assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 1, 1, 1, false).observed())
         .isEqualTo("0 too old of 900 answers, 1 error, 1 invalidation; 1 fill stored");
-    assertThat(Verdicts.paddockChurn(1, 900, 0, 36, 0, false).met()).isFalse();
-    assertThat(Verdicts.paddockChurn(0, 900, 1, 36, 0, false).met()).isFalse();
-    assertThat(Verdicts.paddockChurn(0, 0, 0, 36, 0, false).met()).isFalse();
-    assertThat(Verdicts.paddockChurn(0, 900, 0, 36, 1, false).met()).isFalse();
-    assertThat(Verdicts.paddockChurn(0, 900, 0, 36, 0, true).met()).isFalse();
+    assertThat(Verdicts.paddockRepeatedInvalidation(1, 900, 0, 36, 0, false).met()).isFalse();
+    assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 1, 36, 0, false).met()).isFalse();
+    assertThat(Verdicts.paddockRepeatedInvalidation(0, 0, 0, 36, 0, false).met()).isFalse();
+    assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 0, 36, 1, false).met()).isFalse();
+    assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 0, 36, 0, true).met()).isFalse();
   }
 
   private static List<Load> failing(long... beginMillis) {
@@ -238,11 +246,11 @@ final class VerdictsTest {
 
   @Test
   void paddockMigrated_notOneLoadForAllOrNotAtTheNewMaster_isNotMet() {
-    assertThat(Verdicts.paddockMigrated(400, 1, answers(400), true, true).met()).isTrue();
-    assertThat(Verdicts.paddockMigrated(400, 2, answers(400), true, true).met()).isFalse();
-    assertThat(Verdicts.paddockMigrated(400, 1, answers(399), true, true).met()).isFalse();
-    assertThat(Verdicts.paddockMigrated(400, 1, answers(400), false, true).met()).isFalse();
-    assertThat(Verdicts.paddockMigrated(400, 1, answers(400), true, false).met()).isFalse();
+    assertThat(Verdicts.paddockSlotMigration(400, 1, answers(400), true, true).met()).isTrue();
+    assertThat(Verdicts.paddockSlotMigration(400, 2, answers(400), true, true).met()).isFalse();
+    assertThat(Verdicts.paddockSlotMigration(400, 1, answers(399), true, true).met()).isFalse();
+    assertThat(Verdicts.paddockSlotMigration(400, 1, answers(400), false, true).met()).isFalse();
+    assertThat(Verdicts.paddockSlotMigration(400, 1, answers(400), true, false).met()).isFalse();
   }
 
   @Test
@@ -267,7 +275,7 @@ final class VerdictsTest {
 
   private static Verdict failingVerdict(
       List<WorkerMessage.ReadResult> cold, int asked, int stale, int recovered, List<Load> loads) {
-    return Verdicts.paddockFailing(200, cold, asked, stale, recovered, List.of(loads), 500);
+    return Verdicts.paddockFailingSource(200, cold, asked, stale, recovered, List.of(loads), 500);
   }
 
   @Test
@@ -278,10 +286,10 @@ final class VerdictsTest {
             List.of(
                 Verdicts.paddockWait(200, 2, answers(200), 3),
                 Verdicts.paddockStale(200, 2, 200, answers(200), 0),
-                Verdicts.paddockKilled(150, loads(3), answers(150), 500, 3350),
-                Verdicts.paddockPaused(5, "STORED", "STORED_LATE", true, 0),
+                Verdicts.paddockKilledHolder(150, loads(3), answers(150), 500, 3350),
+                Verdicts.paddockPausedHolder(5, "STORED", "STORED_LATE", true, 0),
                 Verdicts.paddockInvalidated(0, 600, 200, 200, fills),
-                Verdicts.paddockMigrated(400, 2, answers(400), true, true),
+                Verdicts.paddockSlotMigration(400, 2, answers(400), true, true),
                 failoverVerdict(granted(0), 200, 2, 200, 0),
                 failingVerdict(clear, 6, 6, 400, failing(0, 199))))
         .allSatisfy(
@@ -328,14 +336,14 @@ final class VerdictsTest {
                 Verdicts.paddockWait(200, 2, answers(199), 3),
                 Verdicts.paddockWait(200, 0, answers(200), 3),
                 Verdicts.paddockStale(200, 2, 200, answers(200), 1),
-                Verdicts.paddockKilled(150, loads(1), answers(150), 500, 3350),
-                Verdicts.paddockKilled(150, loads(3), answers(150), 4000, 3350),
-                Verdicts.paddockPaused(5, "STORED", "STORED_LATE", false, 0),
-                Verdicts.paddockPaused(4, "STORED", "STORED_LATE", true, 0),
+                Verdicts.paddockKilledHolder(150, loads(1), answers(150), 500, 3350),
+                Verdicts.paddockKilledHolder(150, loads(3), answers(150), 4000, 3350),
+                Verdicts.paddockPausedHolder(5, "STORED", "STORED_LATE", false, 0),
+                Verdicts.paddockPausedHolder(4, "STORED", "STORED_LATE", true, 0),
                 Verdicts.paddockInvalidated(1, 600, 200, 200, fills),
                 Verdicts.paddockInvalidated(0, 600, 200, 200, List.of("STORED", "STORED")),
-                Verdicts.paddockChurn(1, 900, 0, 36, 0, false),
-                Verdicts.paddockMigrated(400, 2, answers(400), false, true),
+                Verdicts.paddockRepeatedInvalidation(1, 900, 0, 36, 0, false),
+                Verdicts.paddockSlotMigration(400, 2, answers(400), false, true),
                 failoverVerdict(granted(0, 100), 200, 2, 200, 0),
                 failoverVerdict(granted(0), 200, 2, 200, 1),
                 failingVerdict(clear, 6, 6, 400, failing(0, 300))))
@@ -402,9 +410,9 @@ final class VerdictsTest {
   void free_moreLoadsThanAllowed_isNotMetAndMayBeOfALostLease() {
     List<WorkerMessage.ReadResult> readResults =
         List.of(new WorkerMessage.ReadResult(1, 2, 7, 1, null));
-    assertThat(Verdicts.custom(1, 1, readResults, "later", 0))
+    assertThat(Verdicts.customExperiment(1, 1, readResults, "later", 0))
         .isEqualTo(new Verdict(true, false, "1 load; 1 of 1 answered; 0 too old"));
-    assertThat(Verdicts.custom(2, 1, readResults, "later", 0))
+    assertThat(Verdicts.customExperiment(2, 1, readResults, "later", 0))
         .isEqualTo(new Verdict(false, true, "2 loads; 1 of 1 answered; 0 too old"));
   }
 
@@ -412,9 +420,9 @@ final class VerdictsTest {
   void free_callerWithoutAnswer_isMetOnlyIfToldWhenToRetry() {
     List<WorkerMessage.ReadResult> readResults =
         List.of(new WorkerMessage.ReadResult(1, 2, 0, 0, "later"));
-    assertThat(Verdicts.custom(1, 1, readResults, "later", 0).met()).isTrue();
-    assertThat(Verdicts.custom(1, 1, readResults, "other", 0).met()).isFalse();
-    assertThat(Verdicts.custom(1, 1, readResults, "later", 1).met()).isFalse();
+    assertThat(Verdicts.customExperiment(1, 1, readResults, "later", 0).met()).isTrue();
+    assertThat(Verdicts.customExperiment(1, 1, readResults, "other", 0).met()).isFalse();
+    assertThat(Verdicts.customExperiment(1, 1, readResults, "later", 1).met()).isFalse();
   }
 
   @Test

@@ -204,7 +204,7 @@ final class DoctorTrialIT {
   @Test
   void integerTimeAndAnOldVersionNumber_areAccepted() throws IOException {
     try (ManagedEndpoint endpoint = new ManagedEndpoint(SERVER.port())) {
-      endpoint.timeAsIntegers();
+      endpoint.reportTimeAsIntegers();
       endpoint.reportVersion("6.0");
 
       assertThat(doctor("127.0.0.1:" + endpoint.port()).out())

@@ -18,11 +18,11 @@ final class AdminCommandsIT {
   void command_onAConnectionThatWasCut_isRunOnANewOne() {
     try (RedisServerProcess server = RedisServerProcess.start();
         RedisCommands other = server.connect()) {
-      assertThat(AdminCommands.text(server, "PING")).isEqualTo("PONG");
+      assertThat(AdminCommands.commandAsText(server, "PING")).isEqualTo("PONG");
       other.command("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
       assertThat(AdminCommands.command(server, "SET", "k", "v")).isEqualTo("OK");
       other.command("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-      assertThat(AdminCommands.text(server, "GET", "k")).isEqualTo("v");
+      assertThat(AdminCommands.commandAsText(server, "GET", "k")).isEqualTo("v");
     }
   }
 

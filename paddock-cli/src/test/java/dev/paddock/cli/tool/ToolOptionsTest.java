@@ -266,14 +266,14 @@ final class ToolOptionsTest {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     Terminal plain = new Terminal(new PrintWriter(out), new PrintWriter(err), false, false);
-    plain.progress("half");
+    plain.showProgress("half");
     plain.println(plain.styled("fg(red)", "text"));
     assertThat(plain.confirm("really?")).isNull();
     assertThat(out.toString()).isEqualTo("text" + System.lineSeparator());
     assertThat(err.toString()).isEmpty();
 
     Terminal terminal = new Terminal(new PrintWriter(out), new PrintWriter(err), true, true);
-    terminal.progress("half");
+    terminal.showProgress("half");
     assertThat(err.toString()).startsWith("\rhalf");
     assertThat(terminal.styled("fg(red)", "text")).contains("\u001B[31m", "text");
   }

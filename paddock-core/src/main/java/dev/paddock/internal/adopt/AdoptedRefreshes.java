@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the early refreshes of one adopted cache, and reports their outcomes to the schedule. */
 final class AdoptedRefreshes implements Refreshes {
   interface RefreshRequester {
-    Claim refresh(
+    Claim requestLease(
         byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
   }
 
@@ -40,11 +40,11 @@ final class AdoptedRefreshes implements Refreshes {
 
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final int HITS_BEFORE_WARNING = 100;
-  private static final Object ANY_METHOD = "the loader";
+  private static final Object UNKNOWN_METHOD = "the loader";
 
   private final Environment env;
   private final long maxLoadNanos;
-  private final String name;
+  private final String cacheName;
   private final RunningRefreshes running;
   private final RefreshSchedule schedule;
   private final SelfReadDetector selfReadDetector = new SelfReadDetector();
@@ -58,7 +58,7 @@ final class AdoptedRefreshes implements Refreshes {
     this.env = engine.env();
     this.running = engine.refreshes();
     this.maxLoadNanos = config.maxLoadTime().toNanos();
-    this.name = config.name();
+    this.cacheName = config.name();
     this.schedule = new RefreshSchedule(env, config);
     this.requester = requester;
   }
@@ -66,7 +66,7 @@ final class AdoptedRefreshes implements Refreshes {
   @Override
   public boolean isDue(byte[] key, @Nullable Object method, boolean inTransaction) {
     KeyState state = schedule.stateOf(key);
-    warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, ANY_METHOD), inTransaction);
+    warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, UNKNOWN_METHOD), inTransaction);
     return schedule.onHit(state)
         && !inTransaction
         && running.hasRoom()
@@ -88,7 +88,7 @@ final class AdoptedRefreshes implements Refreshes {
       LOGGER.log(
           System.Logger.Level.WARNING,
           "Cache "
-              + name
+              + cacheName
               + ": "
               + LoadWarnings.nameOf(method)
               + " has only been called inside transactions, where it never refreshes a value"
@@ -100,7 +100,7 @@ final class AdoptedRefreshes implements Refreshes {
   public Claim claim(
       byte[] key, byte[] hit, @Nullable Duration timeToLive, boolean blocking, Claimant claimant) {
     KeyState state = schedule.stateOf(key);
-    long ttl = nanos(timeToLive);
+    long ttl = toTtlNanos(timeToLive);
     StoredEntry due = schedule.refreshCondition(state, ttl);
     if (due == null) {
       return new RefreshClaim(
@@ -108,7 +108,7 @@ final class AdoptedRefreshes implements Refreshes {
     }
     Refresh refresh = new Refresh(state, hit, blocking);
     running.add(refresh);
-    Claim claim = requester.refresh(key, due, blocking, claimant, refresh);
+    Claim claim = requester.requestLease(key, due, blocking, claimant, refresh);
     // Use a separate future, so that the schedule is updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
     var unused =
@@ -142,7 +142,7 @@ final class AdoptedRefreshes implements Refreshes {
     }
   }
 
-  private static long nanos(@Nullable Duration timeToLive) {
+  private static long toTtlNanos(@Nullable Duration timeToLive) {
     return timeToLive == null || timeToLive.isNegative()
         ? 0
         : RefreshSchedule.toCappedNanos(timeToLive);
@@ -151,7 +151,7 @@ final class AdoptedRefreshes implements Refreshes {
   /** Resets a missed key's schedule, and returns an observer that records its new expiry. */
   GrantObserver onMiss(byte[] key) {
     KeyState state = schedule.stateOf(key);
-    schedule.forget(state);
+    schedule.resetKey(state);
     return new GrantObserver() {
       private volatile boolean loaded;
 
@@ -167,7 +167,7 @@ final class AdoptedRefreshes implements Refreshes {
           selfReadDetector.onMiss(state, loadNanos);
         }
         if (stored) {
-          schedule.onStored(state, nanos(timeToLive), loadNanos);
+          schedule.onStored(state, toTtlNanos(timeToLive), loadNanos);
         }
       }
     };
@@ -212,7 +212,7 @@ final class AdoptedRefreshes implements Refreshes {
           && selfReadDetector.isSelfRead(state, now - grantedNanos, now)) {
         return false;
       }
-      state.suspectedSelfRead = null;
+      state.selfReadUntil = null;
       return true;
     }
 
@@ -221,7 +221,7 @@ final class AdoptedRefreshes implements Refreshes {
       running.remove(this);
       state.refreshing = false;
       if (stored) {
-        schedule.onStored(state, nanos(timeToLive), loadNanos);
+        schedule.onStored(state, toTtlNanos(timeToLive), loadNanos);
       } else {
         schedule.backOff(state, loadNanos);
       }

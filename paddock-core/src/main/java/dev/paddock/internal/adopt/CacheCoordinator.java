@@ -60,7 +60,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final UnreadableKeys unreadableKeys;
   private final UnprotectedLoads unprotectedLoads = new UnprotectedLoads();
   private volatile @Nullable Bypass bypass;
-  private volatile boolean readsFail;
+  private volatile boolean readsAreFailing;
 
   public CacheCoordinator(
       CacheParts<K, V> cache,
@@ -140,9 +140,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, boolean outage, Claimant claimant) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, GrantObserver.NONE);
-    call.nextAttempt.stayInProcess(() -> outage && !readsFail && writes().isIdle());
+    call.nextAttempt.stayInProcess(() -> outage && !readsAreFailing && writes().isIdle());
     if (outage) {
-      readsFail = true;
+      readsAreFailing = true;
     }
     if (admit(call)) {
       flights.joinOrStart(List.of(call), false);
@@ -306,8 +306,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void onRead(byte[] key, boolean hit) {
-    if (readsFail) {
-      readsFail = false;
+    if (readsAreFailing) {
+      readsAreFailing = false;
     }
     if (hit && !flights.waitPolicy.recentUnstored.isEmpty()) {
       flights.waitPolicy.recentUnstored.forget(storeKey(key));
@@ -359,9 +359,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     };
   }
 
-  public int queued() {
+  public int queuedReplays() {
     OrderedWrites known = writes.get();
-    return known == null ? 0 : known.queued();
+    return known == null ? 0 : known.queuedReplays();
   }
 
   /** Replays the failed writes. The future completes when replays and running writes have ended. */

@@ -166,14 +166,15 @@ final class OrderedWrites implements Writes {
   private final class ForegroundClear implements Write {
     private final Change change;
     private final PendingClear clear;
-    private final CompletableFuture<?> earlierPuts;
+    private final CompletableFuture<?> earlierPutsEvicted;
 
     ForegroundClear(Change change) {
       this.change = change;
       List<Runnable> steps = new ArrayList<>();
       List<CompletableFuture<?>> evictions = new ArrayList<>();
       this.clear = registerClear(change, State.FOREGROUND, steps, evictions);
-      this.earlierPuts = CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
+      this.earlierPutsEvicted =
+          CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
       steps.forEach(Runnable::run);
     }
 
@@ -184,7 +185,7 @@ final class OrderedWrites implements Writes {
 
     @Override
     public CompletableFuture<?> whenReadyToSend() {
-      return new WriteAttempt(cache.engine(), earlierPuts).settled();
+      return new WriteAttempt(cache.engine(), earlierPutsEvicted).settled();
     }
 
     @Override
@@ -215,7 +216,7 @@ final class OrderedWrites implements Writes {
   @Override
   public void put(Change change, Supplier<CompletionStage<?>> send) {
     revocations.detachInProcess(change.range());
-    start(unconfirmed.add(change.range(), change.deleter(), true, true), change, send);
+    revokeThenSend(unconfirmed.add(change.range(), change.deleter(), true, true), change, send);
   }
 
   @Override
@@ -248,7 +249,7 @@ final class OrderedWrites implements Writes {
           PendingClear clear = unconfirmed.add(change.range(), change.deleter(), state);
           Set<KeyRange> keys = new LinkedHashSet<>(unconfirmed.putsWithin(clear));
           if (state == State.BACKGROUND) {
-            keys.addAll(revocations.ownKeys(change, clear));
+            keys.addAll(revocations.keysLoadedByCaller(change, clear));
           }
           for (KeyRange key : keys) {
             KeyWrite write = unconfirmed.add(key, change.deleter(), false, true);
@@ -264,13 +265,13 @@ final class OrderedWrites implements Writes {
   }
 
   private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
-    start(
+    revokeThenSend(
         write,
         new Change(write.key, null, revoker, own),
         () -> write.deleter.delete(write.key.bytes(), write.digest));
   }
 
-  private void start(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
+  private void revokeThenSend(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
     List<GrantedLoad<?, ?>> own = revocations.callerLoadsOfKey(change);
     own.forEach(load -> load.fillAfter(write.attempt));
     CompletableFuture<?> revoked = revocations.revoke(change);
@@ -294,7 +295,7 @@ final class OrderedWrites implements Writes {
     if (decision instanceof SendDecision.Skip skip) {
       skip.outcome().thenAccept(write.attempt::complete);
     } else if (decision instanceof SendDecision.Wait wait) {
-      wait.busy().thenRunAsync(() -> send(write, value, command), executor);
+      wait.commandsEnded().thenRunAsync(() -> send(write, value, command), executor);
     } else {
       sendNow(write, value, command);
     }
@@ -302,7 +303,7 @@ final class OrderedWrites implements Writes {
 
   private void sendNow(
       KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    WriteAttempt.call(command)
+    WriteAttempt.startCommand(command)
         .whenComplete(
             (ignored, failure) -> {
               unconfirmed.onCommandEnded(write);
@@ -347,7 +348,8 @@ final class OrderedWrites implements Writes {
         .thenCompose(
             ignored ->
                 clear.deleter.isDirect() || unconfirmed.beginUnfilteredClear(clear)
-                    ? WriteAttempt.call(() -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
+                    ? WriteAttempt.startCommand(
+                            () -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
                         .thenApply(deleted -> true)
                     : DONE)
         .whenComplete(
@@ -392,7 +394,7 @@ final class OrderedWrites implements Writes {
 
   @Override
   public boolean hasUnfinishedWrite(KeyRange key) {
-    return !unconfirmed.isEmpty() && unconfirmed.mayChange(key);
+    return !unconfirmed.isEmpty() && unconfirmed.hasUnfinishedWrite(key);
   }
 
   @Override
@@ -410,12 +412,12 @@ final class OrderedWrites implements Writes {
     if (write == null || unconfirmed.withLock(() -> write.guard == ReadGuard.NONE)) {
       return fence;
     }
-    WriteAttempt attempt = retry(write, write.deleter);
+    WriteAttempt attempt = retryIfFailed(write, write.deleter);
     return fence == null ? attempt : attempt.and(fence);
   }
 
-  private WriteAttempt retry(KeyWrite write, Deleter revoker) {
-    if (unconfirmed.restart(write)) {
+  private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
+    if (unconfirmed.tryBeginRetry(write)) {
       startEviction(write, revoker, List.of());
     }
     // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
@@ -434,7 +436,7 @@ final class OrderedWrites implements Writes {
       attempt = replayClear(range);
     } else {
       KeyWrite write = unconfirmed.latest(range);
-      attempt = write == null ? DONE : retry(write, write.deleter.forReplay()).outcome();
+      attempt = write == null ? DONE : retryIfFailed(write, write.deleter.forReplay()).outcome();
     }
     // Fail if a write is still pending, so that the replay queue tries again.
     return attempt.thenCompose(
@@ -449,10 +451,10 @@ final class OrderedWrites implements Writes {
     if (clear == null) {
       return DONE;
     }
-    if (unconfirmed.restart(clear)) {
+    if (unconfirmed.tryBeginRetry(clear)) {
       runClear(
           clear,
-          WriteAttempt.call(clear.deleter::checkShards)
+          WriteAttempt.startCommand(clear.deleter::checkShards)
               .thenCompose(up -> revocations.revokeAll(clear)));
     }
     return clear.attempt;
@@ -481,7 +483,7 @@ final class OrderedWrites implements Writes {
         all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
   }
 
-  int queued() {
+  int queuedReplays() {
     return unconfirmed.queue.size();
   }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Guarded by the lock of its {@link UnconfirmedWrites}.
  */
 final class PendingClear {
-  private static final int FILTER_BITS = 22;
+  private static final int FILTER_INDEX_BITS = 22;
 
   enum State {
     /** The clear has not returned to its caller yet, so readers need not wait for it. */
@@ -87,7 +87,7 @@ final class PendingClear {
   }
 
   /** Makes a {@code DROPPED} clear cover a key. Given a pattern, it covers its whole range. */
-  void include(KeyRange dropped, long asOf) {
+  void addDropped(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {
       keyFilter = null;
@@ -102,6 +102,6 @@ final class PendingClear {
 
   /** Returns a key's bit in the filter. Fibonacci hashing spreads similar keys apart. */
   private static int hash(KeyRange key) {
-    return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - FILTER_BITS);
+    return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - FILTER_INDEX_BITS);
   }
 }

@@ -58,11 +58,11 @@ final class RefreshSchedule {
   }
 
   KeyState stateOf(byte[] key) {
-    return keys.getOrCreate(key, env.nanoTime(), firstCheckNanos());
+    return keys.getOrCreate(key, env.nanoTime(), firstCheckDelayNanos());
   }
 
   /** Returns the initial delay before a refresh check of a key whose expiry is unknown. */
-  private long firstCheckNanos() {
+  private long firstCheckDelayNanos() {
     return (long) ((double) lastTtlNanos * refreshFraction);
   }
 
@@ -76,25 +76,25 @@ final class RefreshSchedule {
     long now = env.nanoTime();
     if (key.hits < RefreshTable.HOT_KEY_MIN_HITS) {
       if (earlyRefreshFactor > 0 && lastTtlNanos > 0 && now - key.hitsSinceNanos > lastTtlNanos) {
-        forget(key);
+        resetKey(key);
       }
       key.hits++;
     }
     boolean hot = key.hits >= RefreshTable.HOT_KEY_MIN_HITS;
     return now - key.nextCheckNanos.get() >= 0
         ? hot || earlyRefreshFactor == 0
-        : hot && !key.scheduled;
+        : hot && !key.checkScheduled;
   }
 
   /** Returns whether this caller wins the race to request the refresh of a key that is due. */
   boolean tryStartCheck(KeyState key) {
     long now = env.nanoTime();
     long check = key.nextCheckNanos.get();
-    if (key.scheduled && now - check < 0) {
+    if (key.checkScheduled && now - check < 0) {
       return false;
     }
     boolean taken = key.nextCheckNanos.compareAndSet(check, now + SECOND_NANOS);
-    key.scheduled = true;
+    key.checkScheduled = true;
     return taken;
   }
 
@@ -117,14 +117,15 @@ final class RefreshSchedule {
     key.failures = 0;
     key.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
     scheduleCheck(
-        key, leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : untilDue(key, leftNanos, ttlNanos));
+        key,
+        leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : nanosUntilRefresh(key, leftNanos, ttlNanos));
   }
 
   /**
    * Returns the delay until a refresh. A value near its expiry is not refreshed immediately,
    * because it may have just been put with a short TTL.
    */
-  private long untilDue(KeyState key, long leftNanos, long ttlNanos) {
+  private long nanosUntilRefresh(KeyState key, long leftNanos, long ttlNanos) {
     double asNew =
         earlyRefreshFactor > 0
             ? (double) leftNanos / 2
@@ -146,8 +147,8 @@ final class RefreshSchedule {
       return null;
     }
     KnownExpiry seen = key.expiry;
-    long age = seen == null ? 0 : env.nanoTime() - seen.atNanos();
-    long left = seen == null ? 0 : seen.leftNanos() - age;
+    long age = seen == null ? 0 : env.nanoTime() - seen.observedAtNanos();
+    long left = seen == null ? 0 : seen.remainingTtlNanos() - age;
     if (left <= 0) {
       return RawValues.withTimeLeft(2, 1);
     }
@@ -196,17 +197,17 @@ final class RefreshSchedule {
     scheduleCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
   }
 
-  void forget(KeyState key) {
+  void resetKey(KeyState key) {
     long now = env.nanoTime();
     key.hits = 0;
     key.hitsSinceNanos = now;
-    key.scheduled = false;
+    key.checkScheduled = false;
     key.expiry = null;
-    key.nextCheckNanos.set(now + firstCheckNanos());
+    key.nextCheckNanos.set(now + firstCheckDelayNanos());
   }
 
   private void scheduleCheck(KeyState key, long nanos) {
     key.nextCheckNanos.set(env.nanoTime() + nanos);
-    key.scheduled = true;
+    key.checkScheduled = true;
   }
 }

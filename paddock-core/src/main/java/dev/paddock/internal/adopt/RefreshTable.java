@@ -18,9 +18,9 @@ final class RefreshTable {
   private static final int SLOTS = 16_384;
   private static final int SLOTS_PER_SET = 4;
 
-  record KnownExpiry(long atNanos, long leftNanos) {
+  record KnownExpiry(long observedAtNanos, long remainingTtlNanos) {
     boolean hasExpired(long nowNanos) {
-      return nowNanos - atNanos >= leftNanos;
+      return nowNanos - observedAtNanos >= remainingTtlNanos;
     }
   }
 
@@ -33,7 +33,7 @@ final class RefreshTable {
     /**
      * Whether a check is scheduled. If not, a hot key need not wait for {@link #nextCheckNanos}.
      */
-    volatile boolean scheduled;
+    volatile boolean checkScheduled;
 
     /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
     volatile int hits;
@@ -49,7 +49,7 @@ final class RefreshTable {
     volatile long missLoadNanos;
 
     /** Until this expiry, unchanged refresh results are discarded; see {@link SelfReadDetector}. */
-    volatile @Nullable KnownExpiry suspectedSelfRead;
+    volatile @Nullable KnownExpiry selfReadUntil;
 
     private KeyState(long hash, long nowNanos, long nextCheckNanos) {
       this.hash = hash;

@@ -143,7 +143,7 @@ final class Revocations {
   }
 
   CompletableFuture<?> revoke(Change change) {
-    if (!change.revokes()) {
+    if (!change.revokesLeases()) {
       detach(change.range());
       return CompletableFuture.completedFuture(true);
     }
@@ -172,7 +172,9 @@ final class Revocations {
         () -> detach.forEach(Runnable::run),
         () ->
             CompletableFuture.allOf(
-                commands.stream().map(WriteAttempt::call).toArray(CompletableFuture[]::new)));
+                commands.stream()
+                    .map(WriteAttempt::startCommand)
+                    .toArray(CompletableFuture[]::new)));
   }
 
   boolean canEvictInOneCommand(Change change) {
@@ -192,11 +194,11 @@ final class Revocations {
   private static CompletableFuture<?> detachAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
-    return WriteAttempt.call(command).whenComplete((ignored, failure) -> detach.run());
+    return WriteAttempt.startCommand(command).whenComplete((ignored, failure) -> detach.run());
   }
 
   CompletableFuture<?> revoke(Change change, PendingClear clear) {
-    List<KeyRange> own = ownKeys(change, clear);
+    List<KeyRange> own = keysLoadedByCaller(change, clear);
     CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.ownGrants());
     if (clear.state == State.REVOKING) {
       own.forEach(key -> unconfirmed.withLock(() -> clear.exemptKeys.put(key, true)));
@@ -239,7 +241,7 @@ final class Revocations {
             .toList();
   }
 
-  List<KeyRange> ownKeys(Change change, PendingClear clear) {
+  List<KeyRange> keysLoadedByCaller(Change change, PendingClear clear) {
     return ownLoads(change.ownGrants())
         .map(load -> load.key().withSignalPrefixLike(clear.range))
         .filter(clear::matches)

@@ -27,17 +27,17 @@ final class SelfReadDetector {
   private final LoadTimes missLoadTimes = new LoadTimes();
   private volatile long lastRoundTripNanos = Long.MAX_VALUE;
 
-  private volatile long readNanos;
+  private volatile long maxCacheReadNanos;
 
   void onMiss(KeyState key, long loadNanos) {
     missLoadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
     key.missLoadNanos = Math.max(1, loadNanos);
-    key.suspectedSelfRead = null;
+    key.selfReadUntil = null;
   }
 
   /** Estimates the read time from the faster of the last two round trips, to ignore an outlier. */
   void onRoundTrip(long nanos) {
-    readNanos = READ_ROUND_TRIPS * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
+    maxCacheReadNanos = READ_ROUND_TRIPS * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
     lastRoundTripNanos = nanos;
   }
 
@@ -47,12 +47,12 @@ final class SelfReadDetector {
    * one would eventually be slow by chance, and would store the old value again.
    */
   boolean isSelfRead(KeyState key, long loadNanos, long nowNanos) {
-    KnownExpiry suspectedSelfRead = key.suspectedSelfRead;
+    KnownExpiry suspectedSelfRead = key.selfReadUntil;
     if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
     }
     boolean quick = isSuspiciouslyFast(key, loadNanos);
-    key.suspectedSelfRead = quick ? key.expiry : null;
+    key.selfReadUntil = quick ? key.expiry : null;
     return quick;
   }
 
@@ -60,12 +60,12 @@ final class SelfReadDetector {
     // Compare with the key's last load after a miss. If that load was as fast as a read, it may
     // have read the cache too, so use the cache's usual load time instead.
     long missNanos =
-        key.missLoadNanos > readNanos
+        key.missLoadNanos > maxCacheReadNanos
             ? key.missLoadNanos
             : MILLISECONDS.toNanos(missLoadTimes.usualMillis());
     if (missNanos == 0) {
-      return loadNanos <= readNanos;
+      return loadNanos <= maxCacheReadNanos;
     }
-    return missNanos > readNanos && loadNanos * SUSPICIOUS_SPEEDUP < missNanos;
+    return missNanos > maxCacheReadNanos && loadNanos * SUSPICIOUS_SPEEDUP < missNanos;
   }
 }

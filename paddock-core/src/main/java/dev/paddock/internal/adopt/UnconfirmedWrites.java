@@ -46,7 +46,7 @@ final class UnconfirmedWrites {
     record Send() implements SendDecision {}
 
     /** Call {@link #decideSend} again when the running commands on the key have ended. */
-    record Wait(CompletableFuture<?> busy) implements SendDecision {}
+    record Wait(CompletableFuture<?> commandsEnded) implements SendDecision {}
 
     /** Send nothing, because a later write has superseded this one. */
     record Skip(CompletableFuture<Boolean> outcome) implements SendDecision {}
@@ -54,11 +54,11 @@ final class UnconfirmedWrites {
 
   private final CacheParts<?, ?> cache;
   private final Function<KeyRange, CompletionStage<?>> replay;
-  private final int capacity;
+  private final int maxQueuedKeys;
   final ReplayQueue<KeyRange> queue;
 
   private final ShortLock lock = new ShortLock();
-  private final Map<KeyRange, KeyWrite> keys = new ConcurrentHashMap<>();
+  private final Map<KeyRange, KeyWrite> latestWrites = new ConcurrentHashMap<>();
   private final List<PendingClear> clears = new CopyOnWriteArrayList<>();
 
   /** For each key, a future that completes when its running background put or delete ends. */
@@ -69,12 +69,12 @@ final class UnconfirmedWrites {
   UnconfirmedWrites(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replay) {
     this.cache = cache;
     this.replay = replay;
-    this.capacity = cache.config().maxQueuedInvalidations();
+    this.maxQueuedKeys = cache.config().maxQueuedInvalidations();
     // Retry clears and key evictions separately, as a server may refuse one and accept the other.
     this.queue =
         new ReplayQueue<>(
             cache.engine().env(),
-            (int) Math.min(Integer.MAX_VALUE, (long) capacity + MAX_CLEARS),
+            (int) Math.min(Integer.MAX_VALUE, (long) maxQueuedKeys + MAX_CLEARS),
             KeyRange::isPattern);
   }
 
@@ -97,7 +97,7 @@ final class UnconfirmedWrites {
   }
 
   boolean isEmpty() {
-    return keys.isEmpty() && clears.isEmpty();
+    return latestWrites.isEmpty() && clears.isEmpty();
   }
 
   CompletableFuture<?> whenAttemptsEnd() {
@@ -105,7 +105,7 @@ final class UnconfirmedWrites {
         () ->
             CompletableFuture.allOf(
                 Stream.concat(
-                        keys.values().stream().map(write -> write.attempt),
+                        latestWrites.values().stream().map(write -> write.attempt),
                         clears.stream().map(clear -> clear.attempt))
                     .toArray(CompletableFuture[]::new)));
   }
@@ -114,7 +114,7 @@ final class UnconfirmedWrites {
   List<KeyWrite> unconfirmedKeys() {
     return withLock(
         () ->
-            keys.values().stream()
+            latestWrites.values().stream()
                 .filter(write -> write.guard != ReadGuard.NONE && write.deleter.isDirect())
                 .toList());
   }
@@ -151,7 +151,7 @@ final class UnconfirmedWrites {
 
   private KeyWrite supersede(KeyRange key, Deleter deleter, boolean isPut) {
     KeyWrite write = new KeyWrite(key, deleter, isPut, sequence++, now());
-    KeyWrite before = keys.put(key, write);
+    KeyWrite before = latestWrites.put(key, write);
     write.supersededEarlierWrite = before != null;
     write.guard = before == null ? ReadGuard.NONE : before.guard;
     return write;
@@ -171,7 +171,7 @@ final class UnconfirmedWrites {
     if (clear.exemptKeys.size() > MAX_EXEMPT_KEYS) {
       clears.remove(clear);
       if (clear.state == State.QUEUED) {
-        giveUp(clear);
+        dropClear(clear);
       }
     }
   }
@@ -182,7 +182,7 @@ final class UnconfirmedWrites {
   @Nullable KeyWrite evictIfCleared(KeyRange key) {
     return withLock(
         () -> {
-          KeyWrite current = keys.get(key);
+          KeyWrite current = latestWrites.get(key);
           for (PendingClear clear : clears) {
             if (clear.guardsReads()
                 && clear.covers(key)
@@ -217,10 +217,10 @@ final class UnconfirmedWrites {
   }
 
   @Nullable KeyWrite latest(KeyRange key) {
-    return keys.get(key);
+    return latestWrites.get(key);
   }
 
-  boolean restart(KeyWrite write) {
+  boolean tryBeginRetry(KeyWrite write) {
     return withLock(
         () -> {
           boolean due = write.failed && write.attempt.isDone();
@@ -240,7 +240,7 @@ final class UnconfirmedWrites {
   SendDecision decideSend(KeyWrite write) {
     return withLock(
         () -> {
-          KeyWrite latest = keys.get(write.key);
+          KeyWrite latest = latestWrites.get(write.key);
           CompletableFuture<?> busy = runningCommands(write.key);
           if (latest == null) {
             return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
@@ -277,7 +277,7 @@ final class UnconfirmedWrites {
   void recordSuccess(KeyWrite write) {
     runLocked(
         () -> {
-          if (keys.remove(write.key, write)) {
+          if (latestWrites.remove(write.key, write)) {
             if (write.startedByReader) {
               clears.stream()
                   .filter(clear -> clear.sequence < write.sequence)
@@ -292,7 +292,7 @@ final class UnconfirmedWrites {
   boolean recordFailure(KeyWrite write, @Nullable String digest, Throwable failure) {
     return withLock(
         () -> {
-          KeyWrite latest = keys.get(write.key);
+          KeyWrite latest = latestWrites.get(write.key);
           if (latest != null) {
             latest.guard = ReadGuard.DISTRUST;
           }
@@ -300,12 +300,12 @@ final class UnconfirmedWrites {
             return true;
           }
           if (write.startedByReader && !write.supersededEarlierWrite) {
-            keys.remove(write.key);
+            latestWrites.remove(write.key);
             return true;
           }
           write.failed = true;
           write.digest = digest;
-          return (queue.contains(write.key) || queue.size() < capacity)
+          return (queue.contains(write.key) || queue.size() < maxQueuedKeys)
               && enqueue(write.key, failure);
         });
   }
@@ -326,7 +326,7 @@ final class UnconfirmedWrites {
   List<KeyRange> putsWithin(PendingClear clear) {
     return withLock(
         () ->
-            keys.values().stream()
+            latestWrites.values().stream()
                 .filter(
                     write ->
                         write.isPut && write.guard != ReadGuard.NONE && clear.matches(write.key))
@@ -338,7 +338,9 @@ final class UnconfirmedWrites {
     Predicate<KeyRange> covered = range.isPattern() ? range.matcher() : range::equals;
     return withLock(
         () ->
-            (range.isPattern() ? keys.values().stream() : Stream.ofNullable(keys.get(range)))
+            (range.isPattern()
+                    ? latestWrites.values().stream()
+                    : Stream.ofNullable(latestWrites.get(range)))
                 .anyMatch(
                     write ->
                         write.isPut
@@ -347,10 +349,10 @@ final class UnconfirmedWrites {
                             && covered.test(write.key)));
   }
 
-  boolean mayChange(KeyRange key) {
+  boolean hasUnfinishedWrite(KeyRange key) {
     return withLock(
         () -> {
-          KeyWrite latest = keys.get(key);
+          KeyWrite latest = latestWrites.get(key);
           return (latest != null && latest.guard != ReadGuard.NONE) || isCoveredByPendingClear(key);
         });
   }
@@ -359,7 +361,7 @@ final class UnconfirmedWrites {
     return withLock(() -> latestClear(range, State.QUEUED));
   }
 
-  boolean restart(PendingClear clear) {
+  boolean tryBeginRetry(PendingClear clear) {
     return withLock(
         () -> {
           boolean due = !clear.isRunning();
@@ -396,7 +398,7 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           if (clear.hasLaterPut) {
-            giveUp(clear);
+            dropClear(clear);
             return false;
           }
           clear.inCurrentBatch = clear::matches;
@@ -414,7 +416,7 @@ final class UnconfirmedWrites {
         .complete(true);
   }
 
-  private void giveUp(PendingClear clear) {
+  private void dropClear(PendingClear clear) {
     clear.state = State.DROPPED;
     if (latestClear(clear.range, State.QUEUED) == null) {
       dequeue(clear.range, false);
@@ -464,7 +466,7 @@ final class UnconfirmedWrites {
           }
           clear.state = State.QUEUED;
           // The clear skips keys with later writes, so their readers must wait for those writes.
-          keys.values().stream()
+          latestWrites.values().stream()
               .filter(write -> clear.matches(write.key))
               .forEach(write -> write.guard = ReadGuard.DISTRUST);
           removeCoveredBy(clear);
@@ -545,11 +547,11 @@ final class UnconfirmedWrites {
       dropped.attempt.complete(false);
       clears.add(dropped);
     }
-    dropped.include(range, sequence++);
+    dropped.addDropped(range, sequence++);
   }
 
   void forget(KeyWrite write) {
-    keys.remove(write.key, write);
+    latestWrites.remove(write.key, write);
   }
 
   void forget(PendingClear clear) {

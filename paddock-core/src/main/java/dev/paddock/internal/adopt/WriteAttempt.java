@@ -30,7 +30,7 @@ record WriteAttempt(
     this(engine, outcome, engine.env().nanoTime(), true);
   }
 
-  static CompletableFuture<?> call(Supplier<CompletionStage<?>> command) {
+  static CompletableFuture<?> startCommand(Supplier<CompletionStage<?>> command) {
     try {
       return command.get().toCompletableFuture();
     } catch (RuntimeException e) {

@@ -185,7 +185,7 @@ final class AsideRead<V, E extends Exception> {
   }
 
   private void fill(OpenLoad load, AsideValue<V> result) {
-    byte[] bytes = result.bytes();
+    byte[] bytes = result.trySerialize();
     if (bytes == null) {
       return;
     }

@@ -27,7 +27,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
       };
 
   /** Serializes the value, or returns null on failure. Logs failures 1, 10, 100 and so on. */
-  byte @Nullable [] bytes() {
+  byte @Nullable [] trySerialize() {
     try {
       return key.encode(value);
     } catch (RuntimeException e) {
@@ -80,7 +80,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     try {
       return write.getAsBoolean();
     } catch (RuntimeException e) {
-      if (bytes() != null) {
+      if (trySerialize() != null) {
         throw e;
       }
       return false;

@@ -22,21 +22,21 @@ final class BatchDelete<V> {
   private static final int BATCH_SIZE = 250;
 
   private final List<AsideKey<V>> keys;
-  private final AsideKey<V> first;
+  private final AsideKey<V> firstKey;
   private final KeyWriter<V> writer;
 
   BatchDelete(List<AsideKey<V>> keys) {
     this.keys = keys;
-    this.first = keys.get(0);
-    this.writer = first.writer();
+    this.firstKey = keys.get(0);
+    this.writer = firstKey.writer();
   }
 
   void run() {
-    boolean replayed = first.hasEngine();
+    boolean replayed = firstKey.hasEngine();
     if (replayed) {
       keys.forEach(key -> OpenLoad.markKeyChanged(key.id()));
       List<KeyRange> ranges = keys.stream().map(BatchDelete::range).toList();
-      replayed = !new AsideWrite<>(first, writer).prepareUntrackedWrite(ranges, true);
+      replayed = !new AsideWrite<>(firstKey, writer).prepareUntrackedWrite(ranges, true);
     }
     for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
@@ -55,7 +55,7 @@ final class BatchDelete<V> {
         for (Write write : writes) {
           queued &= write.failed(e);
         }
-        if (queued && first.engine().configuration().returnWhenQueued()) {
+        if (queued && firstKey.engine().configuration().returnWhenQueued()) {
           return;
         }
         throw e;
@@ -66,14 +66,14 @@ final class BatchDelete<V> {
 
   private void send(List<AsideKey<V>> batch, List<Write> writes) {
     // In a transaction, use the application's delete, which may be deferred until the commit.
-    boolean own = first.isInTransaction();
+    boolean own = firstKey.isInTransaction();
     Function<Deleter, CompletableFuture<?>> start =
         deleter -> {
           batch.forEach(key -> writes.add(begin(key, deleter)));
           return runOnAll(writes, own ? Write::revoke : Write::remove);
         };
     try {
-      first.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
+      firstKey.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause
           ? cause
@@ -90,7 +90,7 @@ final class BatchDelete<V> {
   }
 
   private Write begin(AsideKey<V> key, Deleter deleter) {
-    return Coordinator.of(first.engine())
+    return Coordinator.of(firstKey.engine())
         .writes()
         .begin(new Change(range(key), null, deleter, OpenLoad.grants()));
   }

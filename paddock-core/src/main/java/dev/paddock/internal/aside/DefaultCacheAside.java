@@ -21,10 +21,10 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
 
   private static final ValuePolicy<Object> ACCEPT_ALL = ValuePolicy.of(Object.class);
 
-  private final Function<K, AsideKey<V>> keys;
+  private final Function<K, AsideKey<V>> keyFactory;
 
-  public DefaultCacheAside(Function<K, AsideKey<V>> keys) {
-    this.keys = keys;
+  public DefaultCacheAside(Function<K, AsideKey<V>> keyFactory) {
+    this.keyFactory = keyFactory;
   }
 
   @Override
@@ -91,7 +91,7 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
   }
 
   private AsideKey<V> asideKey(K key) {
-    return keys.apply(requireNonNull(key, "key"));
+    return keyFactory.apply(requireNonNull(key, "key"));
   }
 
   static Duration checkTimeToLive(Duration timeToLive) {

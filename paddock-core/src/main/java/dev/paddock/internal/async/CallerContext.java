@@ -18,12 +18,12 @@ public final class CallerContext {
 
   private static final ThreadLocal<@Nullable Runnable> TASK = new ThreadLocal<>();
 
-  private final @Nullable Runnable decorated;
+  private final @Nullable Runnable decoratedRunner;
   private final Thread caller = Thread.currentThread();
   private volatile @Nullable Thread threadInContext;
 
-  private CallerContext(@Nullable Runnable decorated) {
-    this.decorated = decorated;
+  private CallerContext(@Nullable Runnable decoratedRunner) {
+    this.decoratedRunner = decoratedRunner;
   }
 
   public static CallerContext capture(@Nullable UnaryOperator<Runnable> decorator) {
@@ -44,13 +44,13 @@ public final class CallerContext {
 
   /** Runs a task in this context, or reports why the decorator did not run it. */
   public void run(Runnable task, Consumer<Throwable> notRun) {
-    if (decorated == null) {
+    if (decoratedRunner == null) {
       task.run();
       return;
     }
     TASK.set(task);
     try {
-      decorated.run();
+      decoratedRunner.run();
       if (TASK.get() != null) {
         throw new IllegalStateException("the taskDecorator must run its task on the same thread");
       }
@@ -69,7 +69,7 @@ public final class CallerContext {
    */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Thread thread = Thread.currentThread();
-    if (decorated == null || thread.equals(caller) || thread.equals(threadInContext)) {
+    if (decoratedRunner == null || thread.equals(caller) || thread.equals(threadInContext)) {
       return task.get();
     }
     AtomicReference<Supplier<T>> result = new AtomicReference<>();

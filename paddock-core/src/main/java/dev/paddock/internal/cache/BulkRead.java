@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 final class BulkRead<K, V> {
   private final CacheParts<K, V> cache;
   private final ReadPath<K, V> reads;
-  private final boolean fromBatch;
+  private final boolean nestedInBatch;
 
   /** Keys that the calling thread is already loading. */
   private final Set<StoreKey> recursiveKeys = new LinkedHashSet<>();
@@ -95,7 +95,7 @@ final class BulkRead<K, V> {
       boolean blocking) {
     this.cache = cache;
     this.reads = reads;
-    this.fromBatch = LoadStack.isInBatch(cache.space());
+    this.nestedInBatch = LoadStack.isInBatch(cache.space());
     this.engine = cache.engine();
     this.options = options;
     this.keys = keys;
@@ -152,7 +152,7 @@ final class BulkRead<K, V> {
     for (StoreKey storeKey : distinctKeys.subList(from, to)) {
       K key = requireNonNull(userKeys.get(storeKey));
       BulkCall<K, V> call = new BulkCall<>(this, key, storeKey, foreground, options, now);
-      call.setNesting(fromBatch, recursiveKeys.contains(storeKey));
+      call.setNesting(nestedInBatch, recursiveKeys.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }
@@ -182,7 +182,7 @@ final class BulkRead<K, V> {
     } else {
       done.completeExceptionally(failure);
     }
-    leave();
+    abandon();
   }
 
   /**
@@ -241,7 +241,7 @@ final class BulkRead<K, V> {
     }
   }
 
-  private void leave() {
+  private void abandon() {
     callerLeft = true;
     calls.values().forEach(BulkCall::leave);
     foreground.leave();
@@ -261,7 +261,7 @@ final class BulkRead<K, V> {
     } catch (PaddockInterruptedException e) {
       throw interruptedException(e);
     } finally {
-      leave();
+      abandon();
     }
     BulkResult<K, V> result = result();
     for (Throwable failure : result.failures().values()) {
@@ -348,7 +348,7 @@ final class BulkRead<K, V> {
         (result, error) -> {
           if (view.isCancelled()) {
             done.cancel(false);
-            leave();
+            abandon();
           }
         });
     return view;

@@ -82,7 +82,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public int queuedInvalidations() {
-    return writePath.invalidations.queued() + coordinator.queued();
+    return writePath.invalidations.queuedCount() + coordinator.queuedReplays();
   }
 
   @Override
@@ -427,7 +427,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public CompletableFuture<@Nullable Void> invalidateTagAsync(String tag) {
-    return invalidateTagOrAll(Barriers.labelOf(Limits.tag(tag)), tag, "invalidateTag");
+    return invalidateTagOrAll(Barriers.labelOf(Limits.checkTag(tag)), tag, "invalidateTag");
   }
 
   @Override

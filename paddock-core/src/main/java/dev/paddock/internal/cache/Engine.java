@@ -62,7 +62,7 @@ public final class Engine {
   private final LoadLimiters limiters;
   private final ReentrantLock buildLock = new ReentrantLock();
   private final Map<String, CacheEngine<?, ?>> caches = new ConcurrentSkipListMap<>();
-  private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closed =
+  private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closeResult =
       new AtomicReference<>();
   private final AtomicReference<@Nullable Thread> shutdownHook = new AtomicReference<>();
   private volatile @Nullable EngineContext adoptedContext;
@@ -197,7 +197,7 @@ public final class Engine {
         connected || unneeded,
         gateways().mapToInt(Gateway::openCircuitCount).max().orElse(0),
         gateways()
-            .flatMap(each -> Stream.ofNullable(each.sinceFailure()))
+            .flatMap(each -> Stream.ofNullable(each.timeSinceLastFailure()))
             .min(Duration::compareTo)
             .orElse(null),
         all,
@@ -270,8 +270,8 @@ public final class Engine {
   /** Ends all waits, releases the leases, and then closes the store and the environment. */
   public CompletableFuture<@Nullable Void> closeAsync() {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    if (!closed.compareAndSet(null, done)) {
-      CompletableFuture<@Nullable Void> before = closed.get();
+    if (!closeResult.compareAndSet(null, done)) {
+      CompletableFuture<@Nullable Void> before = closeResult.get();
       return before == null ? done : before;
     }
     context.markClosed();

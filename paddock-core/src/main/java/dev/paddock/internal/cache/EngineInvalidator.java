@@ -64,15 +64,15 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
 
   @Override
   public Invalidation ofTag(Cache<?, ?> cache, String tag) {
-    return ofMarker(Invalidation.Kind.TAG, cache, Limits.tag(tag));
+    return ofTagOrAll(Invalidation.Kind.TAG, cache, Limits.checkTag(tag));
   }
 
   @Override
   public Invalidation ofAll(Cache<?, ?> cache) {
-    return ofMarker(Invalidation.Kind.ALL, cache, null);
+    return ofTagOrAll(Invalidation.Kind.ALL, cache, null);
   }
 
-  private Invalidation ofMarker(Invalidation.Kind kind, Cache<?, ?> cache, @Nullable String tag) {
+  private Invalidation ofTagOrAll(Invalidation.Kind kind, Cache<?, ?> cache, @Nullable String tag) {
     Barriers barriers = engineOf(cache).parts.barriers();
     if (barriers == null) {
       throw new IllegalStateException(
@@ -213,7 +213,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     Deadlines.Deadline deadline =
         new Deadlines.Deadline() {
           @Override
-          protected long silentNanos() {
+          protected long nanosSinceProgress() {
             return store.silentNanos(key);
           }
 

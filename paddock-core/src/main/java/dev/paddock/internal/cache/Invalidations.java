@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class Invalidations {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /** An unconfirmed invalidation. {@link #describe} creates the exception that callers see. */
+  /**
+   * An unconfirmed invalidation. {@link #toStoreException} creates the exception that callers see.
+   */
   static final class Failure extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -49,7 +51,7 @@ final class Invalidations {
       return queued;
     }
 
-    StoreException describe(String what) {
+    StoreException toStoreException(String what) {
       String outcome = error.mayHaveHappened() ? " may not have happened: " : " did not happen: ";
       return new StoreException(
           what + outcome + error.getMessage() + "; " + advice("it"),
@@ -276,7 +278,7 @@ final class Invalidations {
     }
   }
 
-  int queued() {
+  int queuedCount() {
     return queue.size();
   }
 

@@ -31,7 +31,7 @@ final class ReadCoalescer<K, V> {
     void accept(List<Call<K, V>> calls);
   }
 
-  private static final Object ENDED = new Object();
+  private static final Object CLOSED = new Object();
 
   private final String cache;
   private final Gateway gateway;
@@ -58,7 +58,7 @@ final class ReadCoalescer<K, V> {
     boolean add(Call<K, V> call) {
       while (true) {
         Object top = newest.get();
-        if (top == ENDED) {
+        if (top == CLOSED) {
           return false;
         }
         call.nextInBatch = callOf(top);
@@ -69,7 +69,7 @@ final class ReadCoalescer<K, V> {
     }
 
     /** Removes all calls, and returns them as a linked list with the oldest first. */
-    @Nullable Call<K, V> take() {
+    @Nullable Call<K, V> takeAll() {
       Call<K, V> oldest = null;
       Call<K, V> next = newest.get() == null ? null : callOf(newest.getAndSet(null));
       while (next != null) {
@@ -81,8 +81,8 @@ final class ReadCoalescer<K, V> {
       return oldest;
     }
 
-    boolean end() {
-      return newest.compareAndSet(null, ENDED);
+    boolean closeIfEmpty() {
+      return newest.compareAndSet(null, CLOSED);
     }
 
     @SuppressWarnings("unchecked") // Until it is closed, the stack holds only calls.
@@ -149,7 +149,8 @@ final class ReadCoalescer<K, V> {
             return;
           }
           // After a timeout, fail the queued calls too, to spare them a second timeout.
-          Call<K, V> more = error != null && gateway.isOverdue(sentNanos) ? slot.take() : null;
+          Call<K, V> more =
+              error != null && gateway.hasTimeoutElapsed(sentNanos) ? slot.takeAll() : null;
           // Send the next GET first, so that the queued calls do not wait for these answers.
           sendNext(slot, key);
           answer(first, reply, error);
@@ -187,7 +188,7 @@ final class ReadCoalescer<K, V> {
    * if a value has been stored meanwhile, because their lease request reads the key again.
    */
   private void addQueuedLoaders(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
-    Call<K, V> next = slot.take();
+    Call<K, V> next = slot.takeAll();
     while (next != null) {
       Call<K, V> call = next;
       next = call.nextInBatch;
@@ -202,12 +203,12 @@ final class ReadCoalescer<K, V> {
 
   private void sendNext(WaitingCalls<K, V> slot, StoreKey key) {
     while (true) {
-      Call<K, V> first = slot.take();
+      Call<K, V> first = slot.takeAll();
       if (first != null) {
         send(slot, first, false);
         return;
       }
-      if (slot.end()) {
+      if (slot.closeIfEmpty()) {
         waitingByKey.remove(key, slot);
         return;
       }

@@ -82,7 +82,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (from == null) {
       return false;
     }
-    call.nearStamp = from.stamp(call.storeKey);
+    call.nearInvalidationCount = from.stamp(call.storeKey);
     Lookup<V> found = call.nextAttempt.isForced() ? null : nearValue(call.key, call.options);
     if (found != null) {
       call.answer(found);
@@ -238,7 +238,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   public void useAcquired(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
       events.unreadable(call.storeKey, "the store returned a value that this process can't read");
-      call.nextAttempt.force();
+      call.nextAttempt.forceLoad();
       handleMiss(call);
       return;
     }
@@ -378,7 +378,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
           answer,
           entry.softExpiryMillis() - gateway.store().nowMillis(call.storeKey),
           call.startNanos,
-          call.nearStamp,
+          call.nearInvalidationCount,
           tagStamps);
     }
     call.answerInline(answer);

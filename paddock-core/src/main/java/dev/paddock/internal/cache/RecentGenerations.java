@@ -36,18 +36,18 @@ final class RecentGenerations {
     volatile @Nullable Reading latest;
     volatile boolean needsReadPerKey;
     private final ShortLock lock = new ShortLock();
-    private final Set<Long> seen = new HashSet<>();
-    private long current;
+    private final Set<Long> seenIds = new HashSet<>();
+    private long currentId;
 
     /** Records a generation. If an old one reappears, this shard is a proxy for several servers. */
     Generation observe(Generation generation) {
       lock.lock();
       try {
-        if (seen.size() >= MAX_SHARDS) {
-          seen.clear();
+        if (seenIds.size() >= MAX_SHARDS) {
+          seenIds.clear();
         }
-        boolean cameBack = !seen.add(generation.id()) && generation.id() != current;
-        current = generation.id();
+        boolean cameBack = !seenIds.add(generation.id()) && generation.id() != currentId;
+        currentId = generation.id();
         if (cameBack || !generation.coversShard()) {
           needsReadPerKey = true;
         }
@@ -67,7 +67,7 @@ final class RecentGenerations {
         || env.nanoTime() - latest.sentNanos > MAX_AGE_NANOS) {
       return refresh(id, read);
     }
-    return share(shard, latest, read);
+    return shareOrReread(shard, latest, read);
   }
 
   /** Reads the current generation of all shards. Concurrent callers may share one read. */
@@ -76,10 +76,10 @@ final class RecentGenerations {
     Reading latest = all.latest;
     return latest == null || all.needsReadPerKey || latest.reply.isDone()
         ? refresh(ALL_SHARDS, read)
-        : share(all, latest, read);
+        : shareOrReread(all, latest, read);
   }
 
-  private static CompletableFuture<Generation> share(
+  private static CompletableFuture<Generation> shareOrReread(
       Shard shard, Reading latest, Supplier<CompletableFuture<Generation>> read) {
     // If the shared read fails, read with this caller's key: an ACL may deny only the other key.
     return latest

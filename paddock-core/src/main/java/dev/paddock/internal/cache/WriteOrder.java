@@ -83,7 +83,7 @@ final class WriteOrder {
   }
 
   /** Holds back the key's later writes until an interrupted caller's write has ended. */
-  void waitFor(StoreKey key, CompletableFuture<@Nullable Void> result) {
+  void holdWritesUntil(StoreKey key, CompletableFuture<@Nullable Void> result) {
     Sender wait =
         (outage, done) -> {
           var unused = result.whenComplete((nothing, error) -> done.accept(true));

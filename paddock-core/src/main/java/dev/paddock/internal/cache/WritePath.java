@@ -51,7 +51,8 @@ final class WritePath {
   final Invalidations invalidations;
   private final WriteOrder order;
   private final CacheCoordinator<?, ?> coordinator;
-  private final Map<Long, CompletableFuture<@Nullable Void>> pending = new ConcurrentHashMap<>();
+  private final Map<Long, CompletableFuture<@Nullable Void>> pendingWrites =
+      new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
 
   /** Throttles resends of puts that missed their deadline, so that they don't miss it again. */
@@ -71,7 +72,7 @@ final class WritePath {
 
   /** Replays queued invalidations now, and again after the pending writes, which may queue more. */
   CompletableFuture<?> drain() {
-    CompletableFuture<?>[] writes = pending.values().toArray(CompletableFuture[]::new);
+    CompletableFuture<?>[] writes = pendingWrites.values().toArray(CompletableFuture[]::new);
     CompletableFuture<Void> replayed =
         CompletableFuture.allOf(invalidations.flush(), coordinator.drain());
     return writes.length == 0
@@ -83,7 +84,7 @@ final class WritePath {
 
   /** Fails the remaining writes once the store is closed. */
   void close() {
-    for (CompletableFuture<@Nullable Void> write : new ArrayList<>(pending.values())) {
+    for (CompletableFuture<@Nullable Void> write : new ArrayList<>(pendingWrites.values())) {
       write.completeExceptionally(
           new StoreException("closed before the store confirmed the write", null, true));
     }
@@ -104,7 +105,7 @@ final class WritePath {
       Consumer<CompletableFuture<@Nullable Void>> write) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     long id = ids.incrementAndGet();
-    pending.put(id, done);
+    pendingWrites.put(id, done);
     if (engine.isClosed()) {
       done.completeExceptionally(
           new PaddockClosedException("closed: can't " + verb + " " + target));
@@ -113,10 +114,10 @@ final class WritePath {
       if (!engine.isClosed()) {
         queue.run();
       }
-      pending.remove(id);
+      pendingWrites.remove(id);
       return done;
     }
-    var unused = done.whenComplete((nothing, error) -> pending.remove(id));
+    var unused = done.whenComplete((nothing, error) -> pendingWrites.remove(id));
     write.accept(done);
     return blocking ? done : onExecutor(done);
   }
@@ -190,7 +191,7 @@ final class WritePath {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     // Register the wait, so that closing the cache ends it.
     long id = ids.incrementAndGet();
-    pending.put(id, ended);
+    pendingWrites.put(id, ended);
     cache.policy().pending().replayTags(tags, error -> ended.complete(null));
     try {
       ended.get();
@@ -199,7 +200,7 @@ final class WritePath {
     } catch (ExecutionException closed) {
       // Continue: the put itself will report that the cache is closed.
     } finally {
-      pending.remove(id);
+      pendingWrites.remove(id);
     }
   }
 
@@ -243,7 +244,9 @@ final class WritePath {
         () -> gateway.store().put(key, entry, ttlMillis, gateway.timeoutMillis()),
         (@Nullable PutOutcome outcome, @Nullable StoreException error) -> {
           release.run();
-          if (outcome == PutOutcome.TOO_LATE && retries > 0 && gateway.isOverdue(sentNanos)) {
+          if (outcome == PutOutcome.TOO_LATE
+              && retries > 0
+              && gateway.hasTimeoutElapsed(sentNanos)) {
             resendGate.submit(
                 engine, permit -> sendPut(key, entry, ttlMillis, retries - 1, permit, then));
           } else {
@@ -296,19 +299,19 @@ final class WritePath {
   }
 
   CompletableFuture<@Nullable Void> invalidate(StoreKey key, boolean blocking) {
-    return submit(key, true, blocking, returnWhenQueued);
+    return submitInvalidation(key, true, blocking, returnWhenQueued);
   }
 
   /** Invalidates a key, ignoring {@code returnWhenQueued}. May complete on an I/O thread. */
   CompletableFuture<@Nullable Void> invalidateConfirmed(StoreKey key) {
-    return submit(key, true, true, false);
+    return submitInvalidation(key, true, true, false);
   }
 
   CompletableFuture<@Nullable Void> expire(StoreKey key, boolean blocking) {
-    return submit(key, false, blocking, returnWhenQueued);
+    return submitInvalidation(key, false, blocking, returnWhenQueued);
   }
 
-  private CompletableFuture<@Nullable Void> submit(
+  private CompletableFuture<@Nullable Void> submitInvalidation(
       StoreKey key, boolean hard, boolean blocking, boolean acceptQueued) {
     return start(
         "invalidate",
@@ -409,7 +412,7 @@ final class WritePath {
         done,
         failure == null || (acceptQueued && failure.queued())
             ? null
-            : failure.describe(what.get()));
+            : failure.toStoreException(what.get()));
   }
 
   /** Waits for a blocking write. After an interrupt, the key's later writes queue behind it. */
@@ -421,7 +424,7 @@ final class WritePath {
     try {
       await(done, action, onInterrupt);
     } catch (PaddockInterruptedException e) {
-      order.waitFor(key.get(), done);
+      order.holdWritesUntil(key.get(), done);
       throw e;
     }
   }

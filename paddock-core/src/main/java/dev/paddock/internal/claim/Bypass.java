@@ -11,6 +11,6 @@ import org.jspecify.annotations.Nullable;
  * without Paddock.
  *
  * @param observation null unless the calls are measured
- * @param revokes whether writes still revoke other instances' leases, in the background
+ * @param revokesLeases whether writes still revoke other instances' leases, in the background
  */
-public record Bypass(@Nullable Observation observation, boolean revokes) {}
+public record Bypass(@Nullable Observation observation, boolean revokesLeases) {}

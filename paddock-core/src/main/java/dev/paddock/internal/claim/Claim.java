@@ -26,10 +26,11 @@ public interface Claim {
    * The exception of another load in this process, shared during a failure backoff or an overload.
    *
    * @param arguments only callers with these method arguments get the exception; null if all do
-   * @param otherwise the exception for a caller with other arguments; null if it loads for itself
+   * @param forOtherCallers the exception for a caller with other arguments; null if it loads for
+   *     itself
    */
   record Failure(
-      Throwable thrown, @Nullable List<?> arguments, @Nullable RuntimeException otherwise)
+      Throwable thrown, @Nullable List<?> arguments, @Nullable RuntimeException forOtherCallers)
       implements Answer {
     public Failure orElse(RuntimeException refusal) {
       return new Failure(thrown, arguments, refusal);

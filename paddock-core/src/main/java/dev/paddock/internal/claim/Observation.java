@@ -45,11 +45,11 @@ public final class Observation {
   private final LongAdder hits = new LongAdder();
   private final LongAdder misses = new LongAdder();
   private final LongAdder loads = new LongAdder();
-  private final LongAdder checked = new LongAdder();
-  private final LongAdder avoidable = new LongAdder();
+  private final LongAdder checkedLoads = new LongAdder();
+  private final LongAdder avoidableLoads = new LongAdder();
   private final LongAdder loadNanos = new LongAdder();
-  private final AtomicInteger running = new AtomicInteger();
-  private final AtomicInteger peak = new AtomicInteger();
+  private final AtomicInteger runningLoads = new AtomicInteger();
+  private final AtomicInteger peakLoads = new AtomicInteger();
   private final AtomicLong windowStartNanos;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
@@ -95,9 +95,9 @@ public final class Observation {
   public Runnable startLoad() {
     long start = clock.getAsLong();
     loads.increment();
-    peak.accumulateAndGet(running.incrementAndGet(), Math::max);
+    peakLoads.accumulateAndGet(runningLoads.incrementAndGet(), Math::max);
     return () -> {
-      running.decrementAndGet();
+      runningLoads.decrementAndGet();
       loadNanos.add(clock.getAsLong() - start);
     };
   }
@@ -136,8 +136,8 @@ public final class Observation {
   }
 
   private void recordCheckedLoad(boolean stored, int weight) {
-    checked.add(weight);
-    avoidable.add(stored ? weight : 0);
+    checkedLoads.add(weight);
+    avoidableLoads.add(stored ? weight : 0);
   }
 
   private int nextSampleWeight() {
@@ -157,9 +157,9 @@ public final class Observation {
         found + misses.sum(),
         found,
         loaded,
-        Math.min(loaded, checked.sum()),
-        Math.min(loaded, avoidable.sum()),
-        peak.get(),
+        Math.min(loaded, checkedLoads.sum()),
+        Math.min(loaded, avoidableLoads.sum()),
+        peakLoads.get(),
         loadNanos.sum());
   }
 }

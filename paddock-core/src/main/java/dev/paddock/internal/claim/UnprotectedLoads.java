@@ -23,16 +23,16 @@ public final class UnprotectedLoads {
   private final LongAdder loads = new LongAdder();
 
   public void onMiss(int keyHash) {
-    add(keyHash, 1);
+    adjustMissCount(keyHash, 1);
   }
 
   public void onPut(int keyHash) {
-    if (!misses.isEmpty() && add(keyHash, -1) >= 0) {
+    if (!misses.isEmpty() && adjustMissCount(keyHash, -1) >= 0) {
       loads.increment();
     }
   }
 
-  private int add(int keyHash, int change) {
+  private int adjustMissCount(int keyHash, int change) {
     lock.lock();
     try {
       int open = Objects.requireNonNullElse(misses.get(keyHash), 0) + change;

@@ -21,7 +21,8 @@ public interface Writes {
    * A put or, if the value is null, an eviction or clear.
    *
    * @param ownGrants the loads that are making this change themselves, and so keep their leases
-   * @param revokes false for a put that does not have to revoke leases; see {@link #putRevokes}
+   * @param revokesLeases false for a put that does not have to revoke leases; see {@link
+   *     #putRevokes}
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Change(
@@ -29,7 +30,7 @@ public interface Writes {
       byte @Nullable [] value,
       Deleter deleter,
       List<Grant> ownGrants,
-      boolean revokes) {
+      boolean revokesLeases) {
     public Change(KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> ownGrants) {
       this(range, value, deleter, ownGrants, true);
     }

@@ -39,7 +39,7 @@ public interface AppKey<V> {
     @Nullable Found<V> readAgain();
 
     /** Returns whether to reread before loading, in case a value was stored since the miss. */
-    default boolean mayBeStored(Claim claim, Grant grant) {
+    default boolean needsReread(Claim claim, Grant grant) {
       return true;
     }
 
@@ -73,7 +73,7 @@ public interface AppKey<V> {
    */
   @Nullable Found<V> decode(byte[] bytes);
 
-  default byte @Nullable [] unreadable() {
+  default byte @Nullable [] unreadableBytes() {
     return null;
   }
 
@@ -104,7 +104,7 @@ public interface AppKey<V> {
    * Returns a task that evicts the key, and blocks only for a blocking caller. A transaction may
    * retain the task, so it must not refer to the call's arguments or value.
    */
-  default Runnable removal() {
+  default Runnable evictionTask() {
     return () -> {};
   }
 

@@ -68,9 +68,9 @@ public final class ClaimLoop<V> {
   private final Supplier<Claimant> caller;
   private final @Nullable OpenLoad parent;
   private final AppKey.@Nullable Hit<V> hit;
-  private final Executor scope;
+  private final Executor permitScope;
   private Claimant lastClaimant = Claimant.UNKNOWN;
-  private int claims;
+  private int claimCount;
   private int wastedWaits;
 
   private boolean stoppedWaiting;
@@ -100,21 +100,21 @@ public final class ClaimLoop<V> {
     this.caller = caller;
     this.parent = parent;
     this.hit = hit;
-    this.scope = OpenLoad.scopeOf(parent);
+    this.permitScope = OpenLoad.scopeOf(parent);
     this.unusableBytes = key.rejectedBytes();
   }
 
   /** Asks to load the key, or only for a load permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
     SharingScope reach = key.sharingScope();
-    permitOnly |= hit == null && (reach == SharingScope.CALLER || claims++ == MAX_CLAIMS);
+    permitOnly |= hit == null && (reach == SharingScope.CALLER || claimCount++ == MAX_CLAIMS);
     if (permitOnly && config.loadLimit() == null) {
       return null;
     }
     Claimant claimant = prepareClaimant();
     lastClaimant = claimant;
     Supplier<Claim> claim =
-        () -> OpenLoad.callInScope(scope, () -> claim(reach, blocking, claimant));
+        () -> OpenLoad.callInScope(permitScope, () -> claim(reach, blocking, claimant));
     Supplier<Claim> bounded =
         hit != null || config.loadLimit() == null
             ? claim
@@ -129,7 +129,7 @@ public final class ClaimLoop<V> {
       // may be different tenants.
       claimant = claimant.withInvocation(claimant.method(), null);
     }
-    if (claims == 1) {
+    if (claimCount == 1) {
       evictedByTransaction = key.revokeLeasesIfEvicted();
     }
     stoppedWaiting |=
@@ -150,14 +150,14 @@ public final class ClaimLoop<V> {
       return coordinator.claimInProcess(name, blocking, reach == SharingScope.OUTAGE, claimant);
     }
     return unusableBytes == null
-        ? coordinator.claim(name, blocking, key.unreadable(), claimant)
+        ? coordinator.claim(name, blocking, key.unreadableBytes(), claimant)
         : coordinator.claimInPlaceOf(name, blocking, unusableBytes, claimant);
   }
 
   /** Acts on a completed claim. Returns null to claim again, and throws if the call must fail. */
   private @Nullable Step<V> handleAnswer(@Nullable Claim claim, boolean blocking) {
     if (claim == null) {
-      return load(null, blocking);
+      return loadStep(null, blocking);
     }
     Claim.Answer answer = null;
     Throwable failure = null;
@@ -173,7 +173,7 @@ public final class ClaimLoop<V> {
       return new Step<>(null, hit.value());
     }
     if (answer instanceof Claim.Failure passed && !passed.isFor(lastClaimant)) {
-      failure = passed.otherwise();
+      failure = passed.forOtherCallers();
       stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
       // If the application stores the value itself, tenants may share the engine's key. Hide the
@@ -191,7 +191,7 @@ public final class ClaimLoop<V> {
     }
     if (permitOnly) {
       // Load without a permit, because the cache is switched off or closed.
-      return load(null, blocking);
+      return loadStep(null, blocking);
     }
     if (answer instanceof Claim.Value value) {
       AppKey.Found<V> found = needsOwnLoad() ? null : decode(value.bytes());
@@ -245,9 +245,9 @@ public final class ClaimLoop<V> {
   }
 
   private Step<V> onGranted(Claim claim, Grant grant, boolean blocking) {
-    Step<V> step = load(grant, blocking);
+    Step<V> step = loadStep(grant, blocking);
     AppKey.Signals<V> signals = permitOnly ? null : key.signals();
-    if (signals == null || !signals.mayBeStored(claim, grant) || needsOwnLoad()) {
+    if (signals == null || !signals.needsReread(claim, grant) || needsOwnLoad()) {
       return step;
     }
     OpenLoad load = requireNonNull(step.load);
@@ -266,7 +266,7 @@ public final class ClaimLoop<V> {
     return new Step<>(null, found.value());
   }
 
-  private Step<V> load(@Nullable Grant grant, boolean blocking) {
+  private Step<V> loadStep(@Nullable Grant grant, boolean blocking) {
     Kind kind =
         permitOnly
             ? Kind.PERMIT
@@ -275,7 +275,7 @@ public final class ClaimLoop<V> {
         grant == null || permitOnly
             ? null
             : UncommittedLoad.begin(key, grant, evictedByTransaction, blocking);
-    return new Step<>(new OpenLoad(key, parent, grant, kind, scope, uncommitted), null);
+    return new Step<>(new OpenLoad(key, parent, grant, kind, permitScope, uncommitted), null);
   }
 
   /** Returns the hit that is being refreshed, or null if it has expired or the call missed. */

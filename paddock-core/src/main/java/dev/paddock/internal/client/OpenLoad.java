@@ -75,7 +75,7 @@ public final class OpenLoad {
   /** Whether {@link #abandonRefreshOnWait} has given up this load, so it must store nothing. */
   private volatile boolean abandoned;
 
-  private volatile @Nullable CompletableFuture<Fill> filled;
+  private volatile @Nullable CompletableFuture<Fill> fillResult;
 
   /** The put of a nested call for the same key. It runs only if this load stores nothing. */
   public volatile @Nullable Runnable nestedPut;
@@ -252,7 +252,7 @@ public final class OpenLoad {
 
   /** Returns the outcome of storing the value, or null if that has not been attempted. */
   public @Nullable CompletableFuture<Fill> fillResult() {
-    return filled;
+    return fillResult;
   }
 
   /**
@@ -312,7 +312,7 @@ public final class OpenLoad {
   public void notifyAfterWrite(boolean written) {
     Fill outcome = notifyWaiters().join();
     if (written && outcome == Fill.REFUSED) {
-      key.removal().run();
+      key.evictionTask().run();
     } else if (uncommitted != null) {
       uncommitted.afterApplicationWrite(written);
     }
@@ -330,7 +330,7 @@ public final class OpenLoad {
   }
 
   private CompletableFuture<Fill> recordFill(CompletableFuture<Fill> outcome) {
-    filled = outcome;
+    fillResult = outcome;
     return outcome;
   }
 
@@ -357,7 +357,7 @@ public final class OpenLoad {
 
   private CompletableFuture<?> end(Function<Grant, CompletableFuture<?>> ending) {
     Grant open = grant;
-    if (open == null || filled != null) {
+    if (open == null || fillResult != null) {
       return completedFuture(true);
     }
     cancelRollbackEviction();

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class UncommittedLoad {
   private final AppKey<?> key;
   private final Grant grant;
-  private final boolean evicted;
+  private final boolean evictedByTransaction;
   private final boolean blocking;
 
   /**
@@ -60,11 +60,12 @@ public final class UncommittedLoad {
   /** Completes with true if the fill led to an eviction that the caller must still await. */
   private volatile CompletableFuture<Boolean> pendingEviction = completedFuture(false);
 
-  private UncommittedLoad(AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
+  private UncommittedLoad(
+      AppKey<?> key, Grant grant, boolean evictedByTransaction, boolean blocking) {
     this.key = key;
     this.grant = grant;
     this.blocking = blocking;
-    this.evicted = evicted;
+    this.evictedByTransaction = evictedByTransaction;
   }
 
   /**
@@ -105,7 +106,7 @@ public final class UncommittedLoad {
   }
 
   private static void evictAtRollback(AppKey<?> key, AtomicBoolean condition) {
-    Runnable eviction = key.removal();
+    Runnable eviction = key.evictionTask();
     key.onRollback(
         () -> {
           if (condition.get()) {
@@ -116,7 +117,7 @@ public final class UncommittedLoad {
 
   /** Returns whether the transaction evicted the key and another value has been stored since. */
   boolean isOvertaken(AppKey.Signals<?> signals) {
-    return evicted && signals.readAgain() != null;
+    return evictedByTransaction && signals.readAgain() != null;
   }
 
   /**
@@ -129,9 +130,9 @@ public final class UncommittedLoad {
         filled.thenCompose(
             fill -> {
               boolean keptOut = fill == Fill.REFUSED || fill == Fill.SUPERSEDED;
-              return keptOut && !evicted && mayHaveDeleted
+              return keptOut && !evictedByTransaction && mayHaveDeleted
                   ? grant.findsDifferentValue(bytes)
-                  : completedFuture(keptOut && evicted);
+                  : completedFuture(keptOut && evictedByTransaction);
             });
     CompletableFuture<Fill> acted =
         overtaken.thenCombine(
@@ -151,7 +152,7 @@ public final class UncommittedLoad {
    * well, so that other instances do not find the old row after the commit.
    */
   void await() {
-    if (blocking && (evicted || grant.isInDoubt()) && pendingEviction.join()) {
+    if (blocking && (evictedByTransaction || grant.isInDoubt()) && pendingEviction.join()) {
       pendingEviction = completedFuture(false);
       Coordinator.of(key.engine()).writes().awaitPending(key.engineKey());
     }
@@ -159,13 +160,13 @@ public final class UncommittedLoad {
 
   /** Works like {@link #afterFill}, for a value that the application writes itself. */
   void afterApplicationWrite(boolean written) {
-    onFillEnded(evicted && !written, false);
+    onFillEnded(evictedByTransaction && !written, false);
   }
 
   private void onFillEnded(boolean overtaken, boolean unknown) {
-    evictsAtRollback.set(evicted || unknown || grant.wasStoredUnderLease());
+    evictsAtRollback.set(evictedByTransaction || unknown || grant.wasStoredUnderLease());
     if (overtaken) {
-      key.removal().run();
+      key.evictionTask().run();
     }
   }
 

@@ -87,11 +87,11 @@ public final class Barriers {
   /**
    * The locally known invalidation timestamp of a tag or the cache.
    *
-   * @param millis its timestamp; 0 if it has no known invalidation
+   * @param invalidatedAtMillis its timestamp; 0 if it has no known invalidation
    * @param asOfNanos when the latest read of it was sent
-   * @param sinceNanos the local time from which a starting load counts as newer
+   * @param settledAtNanos the local time from which a starting load counts as newer
    */
-  private record State(long millis, long asOfNanos, long sinceNanos) {}
+  private record State(long invalidatedAtMillis, long asOfNanos, long settledAtNanos) {}
 
   private static final class CachedBarrier {
     final AtomicReference<@Nullable State> state = new AtomicReference<>();
@@ -101,7 +101,7 @@ public final class Barriers {
      * Whether the store had an invalidation timestamp at the last check. This cannot be derived
      * from {@code state}, which keeps its timestamp even after the store has lost it.
      */
-    volatile boolean stored;
+    volatile boolean presentInStore;
   }
 
   private static final class ReadBatch {
@@ -116,7 +116,7 @@ public final class Barriers {
   private final Gateway gateway;
   private final Events<CacheEvent> events;
   private final String cacheName;
-  private final byte[] space;
+  private final byte[] keyPrefix;
   private final long lagNanos;
   private final long skewMillis;
   private final long retentionMillis;
@@ -137,7 +137,7 @@ public final class Barriers {
   public Barriers(
       EngineContext engine,
       String cacheName,
-      byte[] space,
+      byte[] keyPrefix,
       long lagNanos,
       long skewMillis,
       long lifeMillis) {
@@ -145,12 +145,12 @@ public final class Barriers {
     this.gateway = engine.gateway();
     this.events = engine.events();
     this.cacheName = cacheName;
-    this.space = space;
+    this.keyPrefix = keyPrefix;
     this.notificationsMissedNanos = env.nanoTime() - LONG_AGO_NANOS;
     this.lagNanos = lagNanos;
     this.skewMillis = skewMillis;
     this.retentionMillis = Math.max(MIN_RETENTION_MILLIS, 2 * lifeMillis);
-    this.commands = new MarkerCommands(gateway, cacheName, space, this);
+    this.commands = new MarkerCommands(gateway, cacheName, keyPrefix, this);
     this.versions = new MarkerVersions(env, this);
   }
 
@@ -174,7 +174,7 @@ public final class Barriers {
   }
 
   public StoreKey keyOf(String label) {
-    return BarrierRequest.keyOf(space, label.equals(CACHE_LABEL) ? null : label.substring(1));
+    return BarrierRequest.keyOf(keyPrefix, label.equals(CACHE_LABEL) ? null : label.substring(1));
   }
 
   public BarrierRequest request(String label) {
@@ -185,7 +185,7 @@ public final class Barriers {
   }
 
   BarrierRequest request(String label, long ttlMillis) {
-    return new BarrierRequest(keyOf(label), space, label, skewMillis, ttlMillis);
+    return new BarrierRequest(keyOf(label), keyPrefix, label, skewMillis, ttlMillis);
   }
 
   /** Invalidates a tag or the cache, and reports the new timestamp. */
@@ -233,7 +233,7 @@ public final class Barriers {
   }
 
   boolean hasTimestamp(String label) {
-    return barrierFor(label).stored;
+    return barrierFor(label).presentInStore;
   }
 
   /** Returns how old a {@link Marker}'s invalidation was when the store replied. */
@@ -272,7 +272,7 @@ public final class Barriers {
     boolean aging = false;
     for (int i = -1; i < tags.size(); i++) {
       State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
-      if (state != null && loadStartMillis <= state.millis) {
+      if (state != null && loadStartMillis <= state.invalidatedAtMillis) {
         return Verdict.OUTDATED;
       }
       // A read sent at exactly notBefore is too old, because it may have preceded the call.
@@ -318,7 +318,7 @@ public final class Barriers {
     }
     for (int i = -1; i < entry.tags().size(); i++) {
       State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(entry.tags().get(i)))).state.get();
-      if (state != null && entry.loadStartMillis() <= state.millis) {
+      if (state != null && entry.loadStartMillis() <= state.invalidatedAtMillis) {
         return true;
       }
     }
@@ -336,8 +336,8 @@ public final class Barriers {
     long start = earliestMillis;
     for (int i = -1; i < tags.size(); i++) {
       State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
-      if (state != null && state.sinceNanos - nanos <= 0) {
-        start = Math.max(start, state.millis + 1);
+      if (state != null && state.settledAtNanos - nanos <= 0) {
+        start = Math.max(start, state.invalidatedAtMillis + 1);
       }
     }
     return start;
@@ -454,17 +454,17 @@ public final class Barriers {
   private void update(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
     CachedBarrier by = barrierFor(label);
-    by.stored = millis > 0;
+    by.presentInStore = millis > 0;
     by.state.updateAndGet(
         before -> {
           if (before == null) {
             return new State(millis, asOfNanos, now + SETTLING_NANOS);
           }
-          boolean risen = millis > before.millis;
+          boolean risen = millis > before.invalidatedAtMillis;
           return new State(
-              risen ? millis : before.millis,
+              risen ? millis : before.invalidatedAtMillis,
               before.asOfNanos - asOfNanos > 0 ? before.asOfNanos : asOfNanos,
-              risen ? now + SETTLING_NANOS : before.sinceNanos);
+              risen ? now + SETTLING_NANOS : before.settledAtNanos);
         });
   }
 
@@ -475,16 +475,16 @@ public final class Barriers {
       return;
     }
     State last = by.state.get();
-    if (last == null || millis > last.millis) {
+    if (last == null || millis > last.invalidatedAtMillis) {
       versions.forget(label);
-      by.stored = true;
+      by.presentInStore = true;
     }
     long now = env.nanoTime();
     by.state.updateAndGet(
         before ->
             before == null
                 ? new State(millis, now - LONG_AGO_NANOS, now + SETTLING_NANOS)
-                : millis <= before.millis
+                : millis <= before.invalidatedAtMillis
                     ? before
                     : new State(millis, before.asOfNanos, now + SETTLING_NANOS));
   }

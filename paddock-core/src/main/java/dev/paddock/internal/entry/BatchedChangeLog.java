@@ -55,7 +55,7 @@ final class BatchedChangeLog {
 
   private final Environment env;
   private final Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store;
-  private final long process;
+  private final long writerIdBase;
   private final ShortLock lock = new ShortLock();
   private final ArrayDeque<Call> queue = new ArrayDeque<>();
   private boolean sending;
@@ -68,8 +68,8 @@ final class BatchedChangeLog {
    */
   private final TreeMap<Long, Long> ownChanges = new TreeMap<>();
 
-  private final AtomicLong gaps = new AtomicLong();
-  private volatile long reportedGaps;
+  private final AtomicLong lossCount = new AtomicLong();
+  private volatile long reportedLossCount;
   private final AtomicLong replies = new AtomicLong();
 
   /** Creates a log. Every stage that {@code store} returns must eventually complete. */
@@ -77,17 +77,17 @@ final class BatchedChangeLog {
       Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store) {
     this.env = env;
     this.store = store;
-    this.process = env.randomLong();
+    this.writerIdBase = env.randomLong();
   }
 
   CompletableFuture<Boolean> record(byte[] subject, long writer) {
-    Call call = call(true, subject, writer);
+    Call call = newCall(true, subject, writer);
     submit(List.of(call));
     return call.reply.thenApply(changed -> true);
   }
 
   CompletableFuture<Boolean> isUnchanged(List<byte[]> subjects, long sinceNanos, long writer) {
-    List<Call> calls = subjects.stream().map(subject -> call(false, subject, writer)).toList();
+    List<Call> calls = subjects.stream().map(subject -> newCall(false, subject, writer)).toList();
     CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
     for (Call call : calls) {
       all = all.thenCombine(call.reply, (others, changed) -> others && changed - sinceNanos < 0);
@@ -98,18 +98,18 @@ final class BatchedChangeLog {
 
   /** Makes the next successful command mark all keys as changed. */
   void markChangesLost() {
-    gaps.incrementAndGet();
+    lossCount.incrementAndGet();
   }
 
   long replyCount() {
     return replies.get();
   }
 
-  private Call call(boolean records, byte[] subject, long writer) {
+  private Call newCall(boolean records, byte[] subject, long writer) {
     long hash = Long.parseUnsignedLong(RawValues.digest(subject), 0, 16, 16);
     return new Call(
         new ChangeLogRequest(
-            records, hash, writer == ChangeLog.ANONYMOUS_WRITER ? 0 : process + writer),
+            records, hash, writer == ChangeLog.ANONYMOUS_WRITER ? 0 : writerIdBase + writer),
         new CompletableFuture<>());
   }
 
@@ -156,8 +156,8 @@ final class BatchedChangeLog {
     if (batch.isEmpty()) {
       return;
     }
-    long gap = gaps.get();
-    if (gap != reportedGaps) {
+    long gap = lossCount.get();
+    if (gap != reportedLossCount) {
       batch.add(0, new Call(new ChangeLogRequest(true, 0, 0), new CompletableFuture<>()));
     }
     long sentNanos = env.nanoTime();
@@ -168,7 +168,7 @@ final class BatchedChangeLog {
               if (error == null && times.isEmpty()) {
                 fail(batch, new Refused());
               } else if (error == null) {
-                reportedGaps = gap;
+                reportedLossCount = gap;
                 complete(batch, times, sentNanos);
               } else {
                 // Fail the queued requests too, so that they do not wait for a second timeout.

@@ -22,7 +22,7 @@ final class ChangeSubscription implements ChangeListener {
 
   private final EngineContext engine;
   private final CacheEvents events;
-  private final byte[] space;
+  private final byte[] keyPrefix;
   private final @Nullable NearCache<?, ?> near;
   private final @Nullable Barriers barriers;
   private final AtomicBoolean started = new AtomicBoolean();
@@ -30,12 +30,12 @@ final class ChangeSubscription implements ChangeListener {
   ChangeSubscription(
       EngineContext engine,
       CacheEvents events,
-      byte[] space,
+      byte[] keyPrefix,
       @Nullable NearCache<?, ?> near,
       @Nullable Barriers barriers) {
     this.engine = engine;
     this.events = events;
-    this.space = space;
+    this.keyPrefix = keyPrefix;
     this.near = near;
     this.barriers = barriers;
   }
@@ -51,7 +51,7 @@ final class ChangeSubscription implements ChangeListener {
     if (engine.isClosed()) {
       return;
     }
-    HintSubscription subscription = engine.gateway().store().watch(space, this);
+    HintSubscription subscription = engine.gateway().store().watch(keyPrefix, this);
     subscription
         .ready()
         .whenComplete(

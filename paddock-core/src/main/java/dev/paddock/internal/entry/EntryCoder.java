@@ -46,13 +46,13 @@ public final class EntryCoder<V> {
   public static final class Payload {
     final byte[] bytes;
 
-    final int size;
+    final int uncompressedSize;
 
     final boolean negative;
     final boolean compressed;
 
-    private Payload(byte[] bytes, int size, boolean negative, boolean compressed) {
-      this.size = size;
+    private Payload(byte[] bytes, int uncompressedSize, boolean negative, boolean compressed) {
+      this.uncompressedSize = uncompressedSize;
       this.bytes = bytes;
       this.negative = negative;
       this.compressed = compressed;
@@ -112,7 +112,7 @@ public final class EntryCoder<V> {
   }
 
   public boolean fits(Payload payload) {
-    return payload.size <= config.maxValueBytes();
+    return payload.uncompressedSize <= config.maxValueBytes();
   }
 
   /** Decodes a private copy of a value that this process encoded; null if that fails. */

@@ -19,7 +19,7 @@ final class ExpiringMap<T> {
 
   private final EngineContext engine;
   private final LruMap<StoreKey, Entry<T>> entries;
-  private final AtomicBoolean sweeping = new AtomicBoolean();
+  private final AtomicBoolean sweepScheduled = new AtomicBoolean();
 
   ExpiringMap(EngineContext engine, long maxWeight) {
     this.engine = engine;
@@ -49,14 +49,14 @@ final class ExpiringMap<T> {
   }
 
   private void scheduleSweep() {
-    if (sweeping.compareAndSet(false, true)) {
+    if (sweepScheduled.compareAndSet(false, true)) {
       engine.schedule(this::sweep, SWEEP_NANOS);
     }
   }
 
   private void sweep() {
     entries.removeIf(this::isExpired);
-    sweeping.set(false);
+    sweepScheduled.set(false);
     if (!entries.isEmpty() && !engine.isClosed()) {
       scheduleSweep();
     }

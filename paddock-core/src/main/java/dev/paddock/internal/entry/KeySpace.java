@@ -28,7 +28,7 @@ public final class KeySpace {
 
   private final String cache;
   private final byte[] prefix;
-  private final List<KeySpace> nested = new CopyOnWriteArrayList<>();
+  private final List<KeySpace> nestedSpaces = new CopyOnWriteArrayList<>();
 
   /** The prefixes of the keys written so far, which a cache that is built later must not use. */
   private final Set<StoreKey> usedPrefixes = ConcurrentHashMap.newKeySet();
@@ -45,9 +45,9 @@ public final class KeySpace {
   /** Prefixes a formatted key. Throws if the result starts with another cache's longer prefix. */
   public StoreKey key(byte[] formatted) {
     StoreKey key = StoreKey.of(prefix, formatted);
-    for (int i = 0; i < nested.size(); i++) {
-      if (nested.get(i).contains(key.bytes())) {
-        throw new IllegalArgumentException(collisionMessage("the key " + key, nested.get(i)));
+    for (int i = 0; i < nestedSpaces.size(); i++) {
+      if (nestedSpaces.get(i).contains(key.bytes())) {
+        throw new IllegalArgumentException(collisionMessage("the key " + key, nestedSpaces.get(i)));
       }
     }
     return key;
@@ -72,9 +72,9 @@ public final class KeySpace {
     }
     for (KeySpace other : others) {
       if (contains(other.prefix)) {
-        nested.add(other);
+        nestedSpaces.add(other);
       } else if (other.contains(prefix)) {
-        other.nested.add(this);
+        other.nestedSpaces.add(this);
       }
     }
   }

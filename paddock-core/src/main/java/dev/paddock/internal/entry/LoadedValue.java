@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param payload its encoded form; null if it was not encoded
  */
 public record LoadedValue<V>(@Nullable V value, EntryCoder.@Nullable Payload payload) {
-  public static <V> Lookup<V> lookup(@Nullable V value) {
+  public static <V> Lookup<V> toLookup(@Nullable V value) {
     return new Lookup<>(value == null ? Lookup.State.ABSENT : Lookup.State.PRESENT, value, false);
   }
 }

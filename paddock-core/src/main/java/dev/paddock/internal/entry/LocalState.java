@@ -34,7 +34,7 @@ public final class LocalState<K, V> implements ChangeListener {
 
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
-  private final byte[] space;
+  private final byte[] keyPrefix;
   private final @Nullable NearCache<K, V> near;
   private final @Nullable ChangeSubscription changeSubscription;
   private final ExpiringMap<LoadedValue<V>> outageValues;
@@ -43,7 +43,7 @@ public final class LocalState<K, V> implements ChangeListener {
   /** Invalidation counters by key hash. Created lazily, so that an idle cache stays small. */
   private volatile @Nullable AtomicLongArray stripes;
 
-  private final AtomicLong generation = new AtomicLong();
+  private final AtomicLong clearCount = new AtomicLong();
 
   /** Keeps an invalidation from running between a {@link #stamp} check and the write after it. */
   private final ShortLock lock = new ShortLock();
@@ -55,11 +55,11 @@ public final class LocalState<K, V> implements ChangeListener {
       EngineContext engine,
       CacheConfiguration<K, V> config,
       CacheEvents events,
-      byte[] space,
+      byte[] keyPrefix,
       @Nullable Barriers barriers) {
     this.engine = engine;
     this.config = config;
-    this.space = space;
+    this.keyPrefix = keyPrefix;
     this.near =
         config.nearMaximum() == 0
             ? null
@@ -71,7 +71,7 @@ public final class LocalState<K, V> implements ChangeListener {
     this.changeSubscription =
         near == null && barriers == null
             ? null
-            : new ChangeSubscription(engine, events, space, near, barriers);
+            : new ChangeSubscription(engine, events, keyPrefix, near, barriers);
     this.outageValues = new ExpiringMap<>(engine, MAX_OUTAGE_BYTES);
     this.failures = new ExpiringMap<>(engine, MAX_FAILURES);
   }
@@ -95,7 +95,7 @@ public final class LocalState<K, V> implements ChangeListener {
     watchUntilNanos =
         engine.env().nanoTime() + config.maxLoadTime().plus(config.outageTimeToLive()).toNanos();
     if (!config.outageTimeToLive().isZero() && watchingOutage.compareAndSet(false, true)) {
-      closeWhenUnused(engine.gateway().store().watch(space, this));
+      closeWhenUnused(engine.gateway().store().watch(keyPrefix, this));
     }
   }
 
@@ -112,7 +112,7 @@ public final class LocalState<K, V> implements ChangeListener {
   /** Returns a counter that grows whenever a key in this key's hash bucket is invalidated. */
   public long stamp(StoreKey key) {
     AtomicLongArray changes = stripes;
-    return generation.get() + (changes == null ? 0 : changes.get(stripe(key)));
+    return clearCount.get() + (changes == null ? 0 : changes.get(stripe(key)));
   }
 
   private static int stripe(StoreKey key) {
@@ -129,7 +129,9 @@ public final class LocalState<K, V> implements ChangeListener {
     EntryCoder.Payload payload = loaded.payload();
     if (nanos > 0 && payload != null) {
       int weight =
-          Math.max(payload.size + key.bytes().length, MAX_OUTAGE_BYTES / MAX_OUTAGE_VALUES + 1);
+          Math.max(
+              payload.uncompressedSize + key.bytes().length,
+              MAX_OUTAGE_BYTES / MAX_OUTAGE_VALUES + 1);
       LoadedValue<V> kept = config.copyValues() ? loaded : new LoadedValue<>(loaded.value(), null);
       runUnlessInvalidated(key, stamp, () -> outageValues.put(key, kept, weight, nanos));
     }
@@ -189,7 +191,7 @@ public final class LocalState<K, V> implements ChangeListener {
   public void missed() {
     lock.lock();
     try {
-      generation.incrementAndGet();
+      clearCount.incrementAndGet();
     } finally {
       lock.unlock();
     }

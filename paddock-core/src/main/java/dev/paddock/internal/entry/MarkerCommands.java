@@ -30,15 +30,15 @@ final class MarkerCommands {
 
   private final Gateway gateway;
   private final String cache;
-  private final byte[] space;
+  private final byte[] keyPrefix;
   private final Barriers barriers;
   private final SharedCommands<Reply> markers = new SharedCommands<>();
   private final SharedCommands<TagLog> logs = new SharedCommands<>();
 
-  MarkerCommands(Gateway gateway, String cache, byte[] space, Barriers barriers) {
+  MarkerCommands(Gateway gateway, String cache, byte[] keyPrefix, Barriers barriers) {
     this.gateway = gateway;
     this.cache = cache;
-    this.space = space;
+    this.keyPrefix = keyPrefix;
     this.barriers = barriers;
   }
 
@@ -102,7 +102,7 @@ final class MarkerCommands {
                 cache,
                 "READ_TAG_LOG",
                 barriers.keyOf(Barriers.CACHE_LABEL),
-                () -> store().readLog(space, from),
+                () -> store().readLog(keyPrefix, from),
                 done,
                 null),
         then);

@@ -30,20 +30,20 @@ public final class MarkerSnapshot {
 
   private final Environment env;
   private final Barriers barriers;
-  private final long keepMillis;
+  private final long markerTtlMillis;
   private final long takenNanos;
   private final Map<String, Reply> initialMarkers;
-  private final Map<String, Reply> verified;
-  private volatile boolean failed;
+  private final Map<String, Reply> knownMarkers;
+  private volatile boolean verificationFailed;
 
   MarkerSnapshot(
-      Environment env, Barriers barriers, long keepMillis, Map<String, Reply> initialMarkers) {
+      Environment env, Barriers barriers, long markerTtlMillis, Map<String, Reply> initialMarkers) {
     this.env = env;
     this.barriers = barriers;
-    this.keepMillis = keepMillis;
+    this.markerTtlMillis = markerTtlMillis;
     this.takenNanos = env.nanoTime();
     this.initialMarkers = initialMarkers;
-    this.verified = new ConcurrentHashMap<>(initialMarkers);
+    this.knownMarkers = new ConcurrentHashMap<>(initialMarkers);
   }
 
   /**
@@ -53,7 +53,7 @@ public final class MarkerSnapshot {
   public void addVersionsToLoad(StoredEntry entry, long ttlMillis, Consumer<StoredEntry> then) {
     Consumer<Boolean> finish =
         valid -> {
-          failed = !valid;
+          verificationFailed = !valid;
           then.accept(
               valid
                   ? withVersions(entry, adjustedLoadStart(entry.tags(), entry.loadStartMillis()))
@@ -64,7 +64,7 @@ public final class MarkerSnapshot {
     labels.removeIf(label -> livesAtLeast(label, neededMillis));
     barriers.commands.createOrExtend(
         labels,
-        Math.max(keepMillis, neededMillis),
+        Math.max(markerTtlMillis, neededMillis),
         false,
         (replies, error) -> {
           if (replies == null) {
@@ -86,7 +86,8 @@ public final class MarkerSnapshot {
     replies.forEach(
         (label, reply) -> {
           // Keep a version that was read before the load, so that readers notice a later change.
-          if (verified.putIfAbsent(label, reply) == null && !predatesLoad(label, reply.marker())) {
+          if (knownMarkers.putIfAbsent(label, reply) == null
+              && !predatesLoad(label, reply.marker())) {
             doubtful.add(label);
           }
         });
@@ -162,17 +163,17 @@ public final class MarkerSnapshot {
   }
 
   private Marker marker(String label) {
-    return requireNonNull(verified.get(label)).marker();
+    return requireNonNull(knownMarkers.get(label)).marker();
   }
 
   /** Returns whether callers that arrived during the load may share its value. */
   boolean mayShare(List<String> tags, long loadStartMillis) {
-    if (failed || !barriers.mayShare(tags, adjustedLoadStart(tags, loadStartMillis))) {
+    if (verificationFailed || !barriers.mayShare(tags, adjustedLoadStart(tags, loadStartMillis))) {
       return false;
     }
     for (String label : Barriers.labelsOf(tags)) {
       boolean unchanged =
-          verified.containsKey(label)
+          knownMarkers.containsKey(label)
               ? barriers.versions.lastSeen(label).version() == marker(label).version()
               : barriers.versions.lastSeen(Barriers.CACHE_LABEL).logLength()
                   == marker(Barriers.CACHE_LABEL).logLength();

@@ -37,7 +37,7 @@ final class MarkerVersions {
   private final Environment env;
   private final Barriers barriers;
   private final AtomicReference<@Nullable Seen> cacheMarker = new AtomicReference<>();
-  private final Cache<String, Seen> tags =
+  private final Cache<String, Seen> tagMarkers =
       Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
 
   /** The full log of tag invalidations, fetched only for values without marker versions. */
@@ -49,7 +49,8 @@ final class MarkerVersions {
   }
 
   Seen lastSeen(String label) {
-    Seen seen = label.equals(Barriers.CACHE_LABEL) ? cacheMarker.get() : tags.getIfPresent(label);
+    Seen seen =
+        label.equals(Barriers.CACHE_LABEL) ? cacheMarker.get() : tagMarkers.getIfPresent(label);
     return seen == null ? NEVER_SEEN : seen;
   }
 
@@ -58,7 +59,7 @@ final class MarkerVersions {
     if (label.equals(Barriers.CACHE_LABEL)) {
       cacheMarker.updateAndGet(before -> before == null ? seen : latest(before, seen));
     } else {
-      tags.asMap().merge(label, seen, MarkerVersions::latest);
+      tagMarkers.asMap().merge(label, seen, MarkerVersions::latest);
     }
   }
 

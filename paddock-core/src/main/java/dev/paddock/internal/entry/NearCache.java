@@ -45,7 +45,7 @@ public final class NearCache<K, V> {
     final int stripe;
     final long untilNanos;
     final long stamp;
-    final int @Nullable [] tags;
+    final int @Nullable [] tagStamps;
 
     Entry(Lookup<V> answer, StoreKey key, long untilNanos, long stamp, int @Nullable [] tagStamps) {
       this.answer = answer;
@@ -53,7 +53,7 @@ public final class NearCache<K, V> {
       this.stripe = stripe(key.hashCode());
       this.untilNanos = untilNanos;
       this.stamp = stamp;
-      this.tags = tagStamps;
+      this.tagStamps = tagStamps;
     }
   }
 
@@ -106,7 +106,7 @@ public final class NearCache<K, V> {
     if (near.stamp != stamp(near.stripe)) {
       return false;
     }
-    int[] tags = near.tags;
+    int[] tags = near.tagStamps;
     if (tags != null) {
       for (int i = 0; i < tags.length; i += 2) {
         if (tagStripes.get(tags[i]) != tags[i + 1]) {

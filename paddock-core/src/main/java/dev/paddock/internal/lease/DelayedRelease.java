@@ -30,7 +30,7 @@ final class DelayedRelease {
   private final String name;
   private final String owner;
   private final long token;
-  private final long untilNanos;
+  private final long releaseAtNanos;
 
   /** How long the final release is retried. */
   private final long retryNanos;
@@ -38,7 +38,7 @@ final class DelayedRelease {
   /** The time until which the store is known to keep the lease. */
   private volatile long storeExpiryNanos;
 
-  private volatile boolean confirmed;
+  private volatile boolean extensionConfirmed;
   private volatile boolean warned;
 
   DelayedRelease(
@@ -47,26 +47,26 @@ final class DelayedRelease {
       String owner,
       long token,
       long storeExpiryNanos,
-      long untilNanos,
+      long releaseAtNanos,
       long retryNanos) {
     this.engine = engine;
     this.name = name;
     this.owner = owner;
     this.token = token;
     this.storeExpiryNanos = storeExpiryNanos;
-    this.untilNanos = untilNanos;
+    this.releaseAtNanos = releaseAtNanos;
     this.retryNanos = retryNanos;
   }
 
   /** Extends or, when due, releases the lease. Reports if it was still held (null: unknown). */
   void extendOrRelease(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
-    if (untilNanos - now <= 0 || engine.isClosed()) {
+    if (releaseAtNanos - now <= 0 || engine.isClosed()) {
       release(then);
       return;
     }
     engine.delayedReleases().add(this);
-    long leftMillis = (untilNanos - now + 999_999) / 1_000_000L;
+    long leftMillis = (releaseAtNanos - now + 999_999) / 1_000_000L;
     boolean expires = engine.store() instanceof LeaseExpiry;
     long millis = expires ? leftMillis : LeaseTerms.clampToStore(leftMillis, engine.store());
     engine
@@ -87,7 +87,7 @@ final class DelayedRelease {
                 // A minority of Redlock servers may still have the lease. If an earlier extension
                 // succeeded, release it only when the hold ends: it keeps other holders out while
                 // restarted servers cannot vote.
-                if (confirmed) {
+                if (extensionConfirmed) {
                   scheduleExtendOrRelease(Long.MAX_VALUE);
                 } else {
                   release(released -> {});
@@ -107,10 +107,10 @@ final class DelayedRelease {
   }
 
   private void onExtended(long keptUntilNanos, long grantedMillis, boolean expires) {
-    confirmed = true;
+    extensionConfirmed = true;
     storeExpiryNanos = keptUntilNanos;
     long longestMillis = engine.store().leaseTimeMax().toMillis();
-    if (untilNanos - keptUntilNanos > 0) {
+    if (releaseAtNanos - keptUntilNanos > 0) {
       scheduleExtendOrRelease(grantedMillis * 1_000_000L / 3);
     } else if (expires && engine.delayedReleases().size() > MAX_TRACKED_HOLDS) {
       engine.delayedReleases().remove(this);
@@ -136,7 +136,7 @@ final class DelayedRelease {
   private void scheduleExtendOrRelease(long delayNanos) {
     engine.schedule(
         () -> extendOrRelease(kept -> {}),
-        Math.min(delayNanos, untilNanos - engine.env().nanoTime()));
+        Math.min(delayNanos, releaseAtNanos - engine.env().nanoTime()));
   }
 
   private void release(Consumer<@Nullable Boolean> then) {
@@ -146,14 +146,14 @@ final class DelayedRelease {
 
   /** Warns if closing the {@code LeaseLock} frees the lease earlier or later than requested. */
   void onClose() {
-    if (!confirmed && storeExpiryNanos - untilNanos > 0) {
+    if (!extensionConfirmed && storeExpiryNanos - releaseAtNanos > 0) {
       LeaseEngine.warnUnreleased(name);
     }
     warnIfEarly(storeExpiryNanos, "the lock was closed");
   }
 
   private void warnIfEarly(long endNanos, String reason) {
-    if (untilNanos - endNanos > 0 && !warned) {
+    if (releaseAtNanos - endNanos > 0 && !warned) {
       warned = true;
       LOGGER.log(
           System.Logger.Level.WARNING,

@@ -69,7 +69,7 @@ final class HeldLease implements Lease {
   private boolean renewalLimitReached;
   private Environment.@Nullable Timer renewTimer;
   private Environment.@Nullable Timer lossTimer;
-  private @Nullable Runnable cancelWatch;
+  private @Nullable Runnable cancelLossWatch;
   private @Nullable CompletableFuture<LeaseOutcome> releaseResult;
 
   HeldLease(LeaseEngine engine, LeaseEngine.Grant grant, LeaseOptions options) {
@@ -117,7 +117,7 @@ final class HeldLease implements Lease {
       lock.lock();
       try {
         if (state == State.HELD) {
-          cancelWatch = cancel;
+          cancelLossWatch = cancel;
           return;
         }
       } finally {
@@ -323,8 +323,8 @@ final class HeldLease implements Lease {
       cancelTimers();
       toNotify = new ArrayList<>(lossCallbacks);
       lossCallbacks.clear();
-      cancel = cancelWatch;
-      cancelWatch = null;
+      cancel = cancelLossWatch;
+      cancelLossWatch = null;
     } finally {
       lock.unlock();
     }
@@ -334,7 +334,7 @@ final class HeldLease implements Lease {
     if (engine.events().hasListeners()) {
       engine.events().emit(new LeaseEvent.Lost(name, token, why));
     }
-    toNotify.forEach(engine::execute);
+    toNotify.forEach(engine::runCallback);
   }
 
   @Override
@@ -490,7 +490,7 @@ final class HeldLease implements Lease {
     } finally {
       lock.unlock();
     }
-    engine.execute(callback);
+    engine.runCallback(callback);
   }
 
   @Override
@@ -544,8 +544,8 @@ final class HeldLease implements Lease {
       state = State.ENDED;
       cancelTimers();
       lossCallbacks.clear();
-      cancel = cancelWatch;
-      cancelWatch = null;
+      cancel = cancelLossWatch;
+      cancelLossWatch = null;
     } finally {
       lock.unlock();
     }
@@ -553,11 +553,11 @@ final class HeldLease implements Lease {
       cancel.run();
     }
     if (taken) {
-      end(result, LeaseOutcome.LOST, leftNanos);
+      completeRelease(result, LeaseOutcome.LOST, leftNanos);
     } else {
       Consumer<@Nullable Boolean> then =
           released ->
-              end(
+              completeRelease(
                   result,
                   over
                       ? LeaseOutcome.EXPIRED
@@ -592,7 +592,8 @@ final class HeldLease implements Lease {
     }
   }
 
-  private void end(CompletableFuture<LeaseOutcome> result, LeaseOutcome outcome, long leftNanos) {
+  private void completeRelease(
+      CompletableFuture<LeaseOutcome> result, LeaseOutcome outcome, long leftNanos) {
     engine.forget(this);
     if (engine.events().hasListeners()) {
       engine

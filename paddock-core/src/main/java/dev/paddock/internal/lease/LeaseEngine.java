@@ -64,24 +64,24 @@ public final class LeaseEngine {
   private final LeaseIdentity identity;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  sealed interface Answer {}
+  sealed interface AcquireAnswer {}
 
   /** A granted lease. Its validity counts from when the request was sent. */
   record Grant(
       String name, String owner, long token, long sentNanos, long sentWallMillis, long validMillis)
-      implements Answer {}
+      implements AcquireAnswer {}
 
   /** Another owner holds the lease, which expires in {@code leftMillis} (0 if unknown). */
-  record Refusal(long leftMillis) implements Answer {}
+  record Refusal(long leftMillis) implements AcquireAnswer {}
 
   /** The arguments of a {@link #release} that has not been sent yet. */
   record Release(String name, String owner, long retryNanos, Consumer<@Nullable Boolean> then) {}
 
   /** A release that is retried in the background. */
   private record CleanUp(
-      String name, String owner, long untilNanos, boolean held, long pauseMillis) {
+      String name, String owner, long giveUpAtNanos, boolean wasAcquired, long pauseMillis) {
     CleanUp withPause(long millis) {
-      return new CleanUp(name, owner, untilNanos, held, millis);
+      return new CleanUp(name, owner, giveUpAtNanos, wasAcquired, millis);
     }
   }
 
@@ -89,7 +89,7 @@ public final class LeaseEngine {
   private record SentCleanUp(String name, CompletableFuture<Boolean> mayHaveReleased) {}
 
   /** The future of an acquire. Its value is empty if another owner holds the lease. */
-  static final class Result extends CompletableFuture<Optional<Lease>> {
+  static final class AcquireFuture extends CompletableFuture<Optional<Lease>> {
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
       return new CompletableFuture<>();
@@ -155,11 +155,11 @@ public final class LeaseEngine {
     return hex.toHexDigits(env.randomLong()) + hex.toHexDigits(env.randomLong());
   }
 
-  void onFailure(Throwable error) {
+  void logQueueFailure(Throwable error) {
     LOGGER.log(System.Logger.Level.ERROR, "a lease queue task failed", error);
   }
 
-  void execute(Runnable task) {
+  void runCallback(Runnable task) {
     try {
       env.executor().execute(() -> runLogged(task));
     } catch (RejectedExecutionException e) {
@@ -277,7 +277,7 @@ public final class LeaseEngine {
   }
 
   private static final class PendingAcquire {
-    final Result result = new Result();
+    final AcquireFuture result = new AcquireFuture();
     private @Nullable LeaseQueue queue;
     private LeaseQueue.@Nullable LeaseWaiter waiter;
 
@@ -339,9 +339,9 @@ public final class LeaseEngine {
    * someone else is doing the work. The attempt therefore fails instead if it may have been blocked
    * by a lease that this process is still releasing.
    */
-  private void attemptOnce(String name, LeaseOptions options, Result result) {
+  private void attemptOnce(String name, LeaseOptions options, AcquireFuture result) {
     CompletionStage<Boolean> mayHaveReleased = flushCleanUps(name);
-    StoreCallback<Answer> complete =
+    StoreCallback<AcquireAnswer> complete =
         (answer, error) -> {
           if (error != null) {
             result.completeExceptionally(error);
@@ -418,7 +418,7 @@ public final class LeaseEngine {
       LeaseOptions options,
       LeaseRequest.Waiting waiting,
       @Nullable Release predecessor,
-      StoreCallback<Answer> answer) {
+      StoreCallback<AcquireAnswer> answer) {
     attempt(name, options, waiting, predecessor, null, answer);
   }
 
@@ -428,7 +428,7 @@ public final class LeaseEngine {
       LeaseRequest.Waiting waiting,
       @Nullable Release predecessor,
       @Nullable Long contestedSinceNanos,
-      StoreCallback<Answer> answer) {
+      StoreCallback<AcquireAnswer> answer) {
     String owner = newOwner();
     long leaseMillis = LeaseTerms.clampToStore(LeaseTerms.wantedMillis(options), store());
     long sentNanos = env.nanoTime();
@@ -485,7 +485,7 @@ public final class LeaseEngine {
     } else if (reply.handedOver()) {
       predecessor.then().accept(true);
     } else {
-      send(predecessor);
+      sendRelease(predecessor);
     }
   }
 
@@ -494,7 +494,7 @@ public final class LeaseEngine {
       LeaseReply reply,
       long sentNanos,
       long sentWallMillis,
-      StoreCallback<Answer> answer) {
+      StoreCallback<AcquireAnswer> answer) {
     switch (reply.status()) {
       case GRANTED -> {
         long validMillis = reply.millis();
@@ -528,7 +528,7 @@ public final class LeaseEngine {
   }
 
   /** Fails an attempt. Used where an empty result would wrongly imply that the lock is held. */
-  private void failAcquire(String name, String why, StoreCallback<Answer> answer) {
+  private void failAcquire(String name, String why, StoreCallback<AcquireAnswer> answer) {
     gateway.fail(
         "ACQUIRE",
         name,
@@ -583,7 +583,7 @@ public final class LeaseEngine {
         null);
   }
 
-  void send(Release release) {
+  void sendRelease(Release release) {
     release(release.name(), release.owner(), release.retryNanos(), release.then());
   }
 
@@ -592,7 +592,7 @@ public final class LeaseEngine {
     if (queue != null && store().inOrder()) {
       queue.release(release);
     } else {
-      send(release);
+      sendRelease(release);
     }
   }
 
@@ -604,11 +604,11 @@ public final class LeaseEngine {
 
   private void cleanUp(CleanUp task) {
     if (isClosed()) {
-      if (task.held()) {
+      if (task.wasAcquired()) {
         warnUnreleased(task.name());
       }
-    } else if (env.nanoTime() - task.untilNanos() >= 0) {
-      if (task.held()) {
+    } else if (env.nanoTime() - task.giveUpAtNanos() >= 0) {
+      if (task.wasAcquired()) {
         warnUnreleased(task.name());
       }
       emitCleanedUp(task.name(), task.owner(), null);

@@ -68,7 +68,7 @@ final class LeaseQueue {
   LeaseQueue(LeaseEngine engine, String name) {
     this.engine = engine;
     this.name = name;
-    this.serial = new Serial(engine::onFailure);
+    this.serial = new Serial(engine::logQueueFailure);
   }
 
   String name() {
@@ -182,7 +182,9 @@ final class LeaseQueue {
   }
 
   private void onAnswer(
-      LeaseWaiter waiter, LeaseEngine.@Nullable Answer answer, @Nullable StoreException error) {
+      LeaseWaiter waiter,
+      LeaseEngine.@Nullable AcquireAnswer answer,
+      @Nullable StoreException error) {
     requestingWaiter = null;
     lastError = error;
     long leftMillis;
@@ -260,18 +262,18 @@ final class LeaseQueue {
   private void onRelease(LeaseEngine.Release release) {
     localHolder = null;
     if (requestingWaiter != null || waiters.isEmpty() || engine.isClosed()) {
-      engine.send(release);
+      engine.sendRelease(release);
     } else if (handovers >= HANDOVERS_PER_TURN
         && engine.env().nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
       if (!storeKnowsOfWaiters) {
         attempt();
       }
-      engine.send(release);
+      engine.sendRelease(release);
     } else if (engine.store().handsOver()) {
       handingOver = true;
       attempt(release);
     } else {
-      engine.send(release);
+      engine.sendRelease(release);
       if (waiters.size() > 1) {
         handingOver = true;
         attempt();
@@ -341,11 +343,11 @@ final class LeaseQueue {
 
   static final class LeaseWaiter {
     final LeaseOptions options;
-    final LeaseEngine.Result result;
+    final LeaseEngine.AcquireFuture result;
     Environment.@Nullable Timer timer;
     boolean timedOut;
 
-    LeaseWaiter(LeaseOptions options, LeaseEngine.Result result) {
+    LeaseWaiter(LeaseOptions options, LeaseEngine.AcquireFuture result) {
       this.options = options;
       this.result = result;
     }

@@ -29,7 +29,7 @@ public final class LoadGate {
   private final ArrayDeque<Ticket> queue = new ArrayDeque<>();
   private int running;
   private int runningWithoutConnection;
-  private boolean hasReserve;
+  private boolean hasReservedPermit;
 
   public LoadGate(int maxRunning, int maxQueued) {
     this.maxRunning = maxRunning;
@@ -43,7 +43,7 @@ public final class LoadGate {
     private int cacheRunning;
     private int cacheRunningWithoutConnection;
     private int cacheQueued;
-    private boolean cacheHasReserve;
+    private boolean cacheHasReservedPermit;
 
     private Partition(int maxRunning, int maxQueued) {
       this.cacheMaxRunning = maxRunning;
@@ -62,11 +62,11 @@ public final class LoadGate {
      * Reserves one permit of the cache's limit and one of the process's for loads that have a
      * database connection. A limit of 1 reserves nothing.
      */
-    public void reserve() {
+    public void reservePermit() {
       lock.lock();
       try {
-        hasReserve = maxRunning > 1;
-        cacheHasReserve = cacheMaxRunning > 1;
+        hasReservedPermit = maxRunning > 1;
+        cacheHasReservedPermit = cacheMaxRunning > 1;
       } finally {
         lock.unlock();
       }
@@ -74,8 +74,8 @@ public final class LoadGate {
 
     private boolean canAdmit(Ticket ticket) {
       boolean onlyReserve =
-          (hasReserve && runningWithoutConnection >= maxRunning - 1)
-              || (cacheHasReserve && cacheRunningWithoutConnection >= cacheMaxRunning - 1);
+          (hasReservedPermit && runningWithoutConnection >= maxRunning - 1)
+              || (cacheHasReservedPermit && cacheRunningWithoutConnection >= cacheMaxRunning - 1);
       return running < maxRunning
           && cacheRunning < cacheMaxRunning
           && (ticket.hasDbConnection || !onlyReserve);

@@ -57,7 +57,7 @@ public final class LoadLimiter {
   private final Serial serial = new Serial(LoadLimiter::logBug);
   private final PermitLease lease;
   private @Nullable PermitLease reservedLease;
-  private final BlockedCalls blocked = new BlockedCalls();
+  private final BlockedCalls blockedCalls = new BlockedCalls();
 
   /** All waiting requests. The other sets of requests below are subsets of this one. */
   private final Set<Permit> queued = new LinkedHashSet<>();
@@ -84,11 +84,11 @@ public final class LoadLimiter {
   private int running;
 
   private int runningReserved;
-  private int overtakes;
+  private int overtakesInARow;
   private int runningForeground;
   private long lastGrantNanos;
   private @Nullable Permit deadlockBreakingPermit;
-  private boolean watchingWaits;
+  private boolean waitCheckScheduled;
   private volatile LoadLimitState state;
 
   LoadLimiter(EngineContext engine, String cache, LoadLimit limit) {
@@ -137,7 +137,7 @@ public final class LoadLimiter {
   }
 
   /** Reserves a permit for loads with a database connection, if the limit is at least 2. */
-  public void reserve() {
+  public void reservePermit() {
     execute(
         () -> {
           if (reservedLease == null && limit.permits() > 1) {
@@ -176,7 +176,7 @@ public final class LoadLimiter {
             claim.permit = permit;
             applyDemand(permit, claim);
           }
-          if (isAwaited(permit, BlockedCalls.NESTED)) {
+          if (isAwaitedByPeer(permit, BlockedCalls.NESTED)) {
             lease.reportSoon();
           }
         });
@@ -188,7 +188,7 @@ public final class LoadLimiter {
           if (queued.contains(permit) && permit.awaitsBulkhead) {
             permit.awaitsBulkhead = false;
             unreported.add(permit);
-            index(permit);
+            updateSubsets(permit);
           }
         });
   }
@@ -198,7 +198,7 @@ public final class LoadLimiter {
    *
    * @param withConnection whether the load can run on a connection that the call holds
    */
-  public void join(KeyDemand claim, Waiter call, boolean withConnection) {
+  public void addWaiter(KeyDemand claim, Waiter call, boolean withConnection) {
     boolean urgent = call.needsValue();
     execute(
         () -> {
@@ -223,10 +223,10 @@ public final class LoadLimiter {
     permit.nested |= claim.nested;
     permit.hasDbConnection |= claim.hasDbConnection;
     permit.borrowablePermits.addAll(claim.borrowablePermits);
-    index(permit);
+    updateSubsets(permit);
   }
 
-  private void index(Permit permit) {
+  private void updateSubsets(Permit permit) {
     setMembership(foreground, permit, permit.foreground && !permit.awaitsBulkhead);
     setMembership(refreshes, permit, !permit.foreground && !permit.awaitsBulkhead);
     setMembership(foregroundAtBulkhead, permit, permit.foreground && permit.awaitsBulkhead);
@@ -244,7 +244,7 @@ public final class LoadLimiter {
 
   private void dequeue(Permit permit) {
     if (queued.remove(permit)) {
-      index(permit);
+      updateSubsets(permit);
       unreported.remove(permit);
       reported.remove(permit);
       permit.borrowablePermits.clear();
@@ -285,12 +285,12 @@ public final class LoadLimiter {
     }
     execute(
         () -> {
-          blocked.add(wait);
+          blockedCalls.add(wait);
           if (key != null && Permit.findBorrowable(wait.heldPermits) != null) {
             lease.reportSoon();
           }
         });
-    return () -> execute(() -> blocked.remove(wait));
+    return () -> execute(() -> blockedCalls.remove(wait));
   }
 
   private void execute(Runnable change) {
@@ -319,7 +319,7 @@ public final class LoadLimiter {
     if (reservedLease != null
         && !queuedWithConnection.isEmpty()
         && runningReserved < reservedLease.allowedLoads()
-        && lease.leavesRoomFor(reservedLease)) {
+        && lease.mayUseReserve(reservedLease)) {
       Permit permit = queuedWithConnection.iterator().next();
       permit.reserved = true;
       runningReserved++;
@@ -340,8 +340,10 @@ public final class LoadLimiter {
 
   private Permit preferConnectionHolder(Permit first) {
     boolean overtaken =
-        !first.hasDbConnection && !queuedWithConnection.isEmpty() && overtakes < MAX_OVERTAKES;
-    overtakes = overtaken ? overtakes + 1 : 0;
+        !first.hasDbConnection
+            && !queuedWithConnection.isEmpty()
+            && overtakesInARow < MAX_OVERTAKES;
+    overtakesInARow = overtaken ? overtakesInARow + 1 : 0;
     return overtaken ? queuedWithConnection.iterator().next() : first;
   }
 
@@ -382,14 +384,14 @@ public final class LoadLimiter {
       queueOrRefuse(reported);
       queueOrRefuse(unreported);
     }
-    if (!watchingWaits && !blocked.isEmpty()) {
-      watchingWaits = true;
+    if (!waitCheckScheduled && !blockedCalls.isEmpty()) {
+      waitCheckScheduled = true;
       engine.schedule(() -> execute(this::checkWaits), BlockedCalls.FOREGROUND_REPORT_DELAY_NANOS);
     }
   }
 
   private List<String> waitTokens() {
-    List<String> tokens = new ArrayList<>(blocked.tokens(engine.env().nanoTime()));
+    List<String> tokens = new ArrayList<>(blockedCalls.tokens(engine.env().nanoTime()));
     if (runningReserved > 0) {
       tokens.add(BlockedCalls.RESERVED);
     }
@@ -397,7 +399,7 @@ public final class LoadLimiter {
   }
 
   private void checkWaits() {
-    watchingWaits = false;
+    waitCheckScheduled = false;
     List<String> tokens = waitTokens();
     if (!tokens.equals(lease.reportedWaits())) {
       lease.reportSoon();
@@ -448,9 +450,9 @@ public final class LoadLimiter {
             claim.yieldLease.run();
           }
         }
-        if (!permit.foreground && isAwaited(permit, BlockedCalls.FOREGROUND)) {
+        if (!permit.foreground && isAwaitedByPeer(permit, BlockedCalls.FOREGROUND)) {
           permit.foreground = true;
-          index(permit);
+          updateSubsets(permit);
         }
       }
     }
@@ -461,7 +463,7 @@ public final class LoadLimiter {
     queueOrRefuse(reported);
   }
 
-  private boolean isAwaited(Permit permit, String how) {
+  private boolean isAwaitedByPeer(Permit permit, String how) {
     return !remoteWaits.isEmpty()
         && permit.demands.stream().anyMatch(claim -> remoteWaits.contains(how + claim.keyDigest));
   }

@@ -60,7 +60,7 @@ final class PermitLease {
   private final Consumer<List<String>> onPeerWaitTokens;
   private final List<CompletableFuture<Boolean>> pendingLeaves = new ArrayList<>();
 
-  private int size;
+  private int limitSize;
   private int reservedPermits;
   private PermitRequest lastRequest;
   private PermitReply lastReply;
@@ -70,7 +70,7 @@ final class PermitLease {
   private boolean reportDue;
   private boolean reportInProgress;
   private boolean usingLocalShare;
-  private boolean unsupported;
+  private boolean unsupportedByStore;
   private boolean leaving;
   private boolean lastReportFailed;
   private boolean outageSuspected;
@@ -101,21 +101,21 @@ final class PermitLease {
     this.cache = cache;
     this.limit = limit;
     this.isReserve = isReserve;
-    this.size = isReserve ? 1 : limit.permits();
+    this.limitSize = isReserve ? 1 : limit.permits();
     // The suffix goes inside the braces to match the ACL pattern pdk:limit:{*}. It cannot collide
     // with another limit, because limit names contain no slash.
     this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
     this.onPeerWaitTokens = onPeerWaitTokens;
-    this.lastRequest = request(0, 0, 0, 0, List.of());
-    this.lastReply = new PermitReply(0, size, 0, 0, false, false, List.of());
+    this.lastRequest = newRequest(0, 0, 0, 0, List.of());
+    this.lastReply = new PermitReply(0, limitSize, 0, 0, false, false, List.of());
   }
 
   /** Lowers the limit's size by one, because the reserved permit is leased separately. */
   void excludeReservedPermit() {
     reservedPermits = 1;
-    size--;
+    limitSize--;
     // Request the permits again, because the store granted them under the larger limit.
     reportDue |= allowedLoads > 0;
     allowedLoads = usingLocalShare ? Math.min(allowedLoads, fallbackShare()) : 0;
@@ -125,7 +125,7 @@ final class PermitLease {
    * Returns whether the reserved permit is usable. In an outage, that requires this process's share
    * of the limit to be at least two.
    */
-  boolean leavesRoomFor(PermitLease reserve) {
+  boolean mayUseReserve(PermitLease reserve) {
     return !reserve.usingLocalShare || localPermitShare() > 1;
   }
 
@@ -152,7 +152,9 @@ final class PermitLease {
 
   private int localPermitShare() {
     int count = Math.max(processCount, formerProcessCount);
-    return unsupported ? sizeInEffect() : count == 0 ? 1 : Math.max(1, sizeInEffect() / count);
+    return unsupportedByStore
+        ? sizeInEffect()
+        : count == 0 ? 1 : Math.max(1, sizeInEffect() / count);
   }
 
   private int fallbackShare() {
@@ -160,7 +162,8 @@ final class PermitLease {
   }
 
   private int sizeInEffect() {
-    return (unsupported ? size : Math.min(size, lastReply.permits())) + reservedPermits;
+    return (unsupportedByStore ? limitSize : Math.min(limitSize, lastReply.permits()))
+        + reservedPermits;
   }
 
   LoadLimitState state(int running, int runningReserved, int queued) {
@@ -194,7 +197,7 @@ final class PermitLease {
                     outageSuspected = false;
                     // Send a report even if idle: only a reply ends the use of the local share.
                     reportDue = true;
-                    fallBack(UNREACHABLE);
+                    useLocalShare(UNREACHABLE);
                   }
                 }),
         OUTAGE_PROBE_TIMEOUT_NANOS);
@@ -202,7 +205,7 @@ final class PermitLease {
 
   void leave(boolean permanently, CompletableFuture<Boolean> done) {
     leaving |= permanently;
-    if (unsupported || !(isRegistered || reportInProgress)) {
+    if (unsupportedByStore || !(isRegistered || reportInProgress)) {
       deactivate();
       done.complete(true);
     } else {
@@ -216,7 +219,7 @@ final class PermitLease {
    * repeated, because the store sends a notification when permits become free.
    */
   boolean needsReport(int running, int foreground, int wanted) {
-    if (reportInProgress || unsupported || (engine.isClosed() && pendingLeaves.isEmpty())) {
+    if (reportInProgress || unsupportedByStore || (engine.isClosed() && pendingLeaves.isEmpty())) {
       return false;
     }
     boolean surplus = running < heldPermits && (lastReply.contended() || leaving);
@@ -228,13 +231,13 @@ final class PermitLease {
     return reportDue || (!usingLocalShare && (surplus || shortage));
   }
 
-  private PermitRequest request(
+  private PermitRequest newRequest(
       long sequence, int holding, int foreground, int wanted, List<String> waits) {
     return new PermitRequest(
         key,
         id,
         sequence,
-        size,
+        limitSize,
         Limits.millisRoundedUp(limit.leaseTime()),
         holding,
         foreground,
@@ -254,12 +257,12 @@ final class PermitLease {
     usingLocalShare &= wanted > 0;
     heldPermits = Math.max(running, allowedLoads);
     PermitRequest request =
-        request(lastRequest.sequence() + 1, heldPermits, foreground, wanted, waits);
+        newRequest(lastRequest.sequence() + 1, heldPermits, foreground, wanted, waits);
     lastRequest = request;
     List<CompletableFuture<Boolean>> stops = List.copyOf(pendingLeaves);
     pendingLeaves.clear();
     Gateway gateway = engine.gateway();
-    Duration sinceFailure = gateway.sinceFailure();
+    Duration sinceFailure = gateway.timeSinceLastFailure();
     boolean lastTry =
         lastReportFailed
             || (sinceFailure != null && sinceFailure.toMillis() < gateway.timeoutMillis());
@@ -298,12 +301,12 @@ final class PermitLease {
     replyCount++;
     outageSuspected = false;
     if (answer.processes() == 0) {
-      unsupported = true;
+      unsupportedByStore = true;
       pendingLeaves.forEach(done -> done.complete(true));
-      fallBack("is not supported by this store");
+      useLocalShare("is not supported by this store");
       return;
     }
-    if (answer.permits() < size) {
+    if (answer.permits() < limitSize) {
       events.loadLimitDegraded(
           limit.name(),
           "has "
@@ -316,7 +319,7 @@ final class PermitLease {
     }
     lastReply = answer;
     leaseStartNanos = sentNanos;
-    allowedLoads = Math.min(answer.allowed(), size);
+    allowedLoads = Math.min(answer.allowed(), limitSize);
     heldPermits = Math.max(heldPermits, allowedLoads);
     lastReportFailed = false;
     usingLocalShare = false;
@@ -350,11 +353,11 @@ final class PermitLease {
     }
     scheduleNext(RETRY_NANOS);
     if (lastRequest.wanted() > 0) {
-      fallBack(UNREACHABLE);
+      useLocalShare(UNREACHABLE);
     }
   }
 
-  private void fallBack(String cause) {
+  private void useLocalShare(String cause) {
     usingLocalShare = true;
     allowedLoads = fallbackShare();
     if (!isReserve) {

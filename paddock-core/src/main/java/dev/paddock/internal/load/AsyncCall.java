@@ -37,7 +37,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
     this.executor =
         permits.isEmpty()
             ? executor
-            : task -> executor.execute(() -> LoadStack.runWith(permits, task));
+            : task -> executor.execute(() -> LoadStack.runWithPermits(permits, task));
   }
 
   @Override

@@ -40,8 +40,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   private record Failed(Throwable cause) {}
 
-  private static final VarHandle MAILBOX = field("mailbox", Mail.class);
-  private static final VarHandle OUTCOME = field("outcome", Object.class);
+  private static final VarHandle MAILBOX = varHandle("mailbox", Mail.class);
+  private static final VarHandle OUTCOME = varHandle("outcome", Object.class);
 
   private final Thread thread = Thread.currentThread();
   private volatile @Nullable Mail mailbox; // Updated through MAILBOX.
@@ -49,9 +49,9 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   /** A {@link Lookup} or a {@link Failed}; null until the call ends. Updated through OUTCOME. */
   private volatile @Nullable Object outcome;
 
-  private volatile boolean loaded;
+  private volatile boolean loaderReturned;
 
-  private static VarHandle field(String name, Class<?> type) {
+  private static VarHandle varHandle(String name, Class<?> type) {
     try {
       return MethodHandles.lookup().findVarHandle(BlockingCall.class, name, type);
     } catch (ReflectiveOperationException e) {
@@ -110,7 +110,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   @Override
   public void onLoadDone() {
-    loaded = true;
+    loaderReturned = true;
   }
 
   @Override
@@ -143,7 +143,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
           interrupted = true;
           // Keep waiting if this caller's loader has returned. Only storing the value remains, and
           // that has a timeout.
-          if (!loaded) {
+          if (!loaderReturned) {
             end(
                 new Failed(
                     new PaddockInterruptedException(

@@ -75,7 +75,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private final BulkLoader<K, V> loader;
   private final KeySpace space;
   private final CallerContext callerContext;
-  private final boolean reentrant;
+  private final boolean isCacheBulkLoader;
   private final int maxBatchSize;
   private final Duration maxLoadTime;
   private final StepExecutor stepExecutor;
@@ -84,12 +84,12 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
 
   private final ShortLock lock = new ShortLock();
   // Guarded by the lock.
-  private final Set<StoreKey> expected = new HashSet<>();
-  private List<KeyLoad<K, V>> ready = new ArrayList<>();
+  private final Set<StoreKey> expectedKeys = new HashSet<>();
+  private List<KeyLoad<K, V>> readyLoads = new ArrayList<>();
   private boolean paused;
   private boolean idleReported;
   private long batchNumber;
-  private boolean running;
+  private boolean batchRunning;
   private boolean callerLeft;
 
   /**
@@ -111,7 +111,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     this.env = cache.engine().env();
     this.space = cache.space();
     this.callerContext = callerContext;
-    this.reentrant = loader.equals(cache.config().bulkLoader());
+    this.isCacheBulkLoader = loader.equals(cache.config().bulkLoader());
     this.loader = loader;
     this.maxBatchSize = cache.config().maxBulkSize();
     this.maxLoadTime = cache.config().maxLoadTime();
@@ -126,13 +126,13 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
 
   /** Wraps a task so that its cache calls can borrow the permits of the bulk read's caller. */
   public Runnable inCallerScope(Runnable task) {
-    return () -> LoadStack.runWith(callerPermits, task);
+    return () -> LoadStack.runWithPermits(callerPermits, task);
   }
 
   public void expect(List<? extends Call<K, V>> calls) {
     lock.lock();
     try {
-      calls.forEach(call -> expected.add(call.storeKey));
+      calls.forEach(call -> expectedKeys.add(call.storeKey));
       idleReported = false;
     } finally {
       lock.unlock();
@@ -162,7 +162,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     boolean all;
     lock.lock();
     try {
-      all = expected.remove(key) && expected.isEmpty();
+      all = expectedKeys.remove(key) && expectedKeys.isEmpty();
     } finally {
       lock.unlock();
     }
@@ -184,9 +184,9 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     try {
       late = callerLeft;
       if (!late) {
-        ready.add(part);
+        readyLoads.add(part);
         idleReported = false;
-        all = expected.remove(run.storeKey()) && expected.isEmpty();
+        all = expectedKeys.remove(run.storeKey()) && expectedKeys.isEmpty();
       }
     } finally {
       lock.unlock();
@@ -208,8 +208,8 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     lock.lock();
     try {
       callerLeft = true;
-      given = ready;
-      ready = new ArrayList<>();
+      given = readyLoads;
+      readyLoads = new ArrayList<>();
     } finally {
       lock.unlock();
     }
@@ -225,15 +225,16 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     long number = 0;
     lock.lock();
     try {
-      if (callerLeft || running || paused || !expected.isEmpty() || idleReported) {
+      if (callerLeft || batchRunning || paused || !expectedKeys.isEmpty() || idleReported) {
         return;
       }
-      if (ready.isEmpty()) {
+      if (readyLoads.isEmpty()) {
         idleReported = true;
       } else {
-        running = true;
+        batchRunning = true;
         number = ++batchNumber;
-        List<KeyLoad<K, V>> first = ready.subList(0, Math.min(maxBatchSize, ready.size()));
+        List<KeyLoad<K, V>> first =
+            readyLoads.subList(0, Math.min(maxBatchSize, readyLoads.size()));
         next = new ArrayList<>(first);
         first.clear();
       }
@@ -326,7 +327,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     List<Permit> scope =
         parts.stream().map(part -> part.run.borrowablePermits()).reduce(permits, Permit::union);
     callerContext.run(
-        () -> LoadStack.run(space, storeKeys, reentrant, scope, loading),
+        () -> LoadStack.run(space, storeKeys, isCacheBulkLoader, scope, loading),
         error -> completeBatch(byKey, null, error, overdue, number, permits));
   }
 
@@ -379,9 +380,9 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     boolean mine;
     lock.lock();
     try {
-      mine = running && number == batchNumber;
+      mine = batchRunning && number == batchNumber;
       if (mine) {
-        running = false;
+        batchRunning = false;
       }
     } finally {
       lock.unlock();

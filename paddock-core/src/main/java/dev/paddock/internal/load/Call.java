@@ -68,7 +68,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public @Nullable Call<K, V> nextInBatch;
 
   /** The key's near cache invalidation counter before the first read. Set by {@code ReadPath}. */
-  public long nearStamp;
+  public long nearInvalidationCount;
 
   /** Whether the call has been counted as a miss. Written by {@code ReadPath}. */
   public volatile boolean missed;

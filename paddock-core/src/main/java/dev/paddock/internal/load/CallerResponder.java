@@ -63,7 +63,7 @@ final class CallerResponder<K, V> {
   void deliver(LoadAttempt<K, V> load, Call<K, V> call) {
     callers.endWait(call, WaitEnd.ANSWERED);
     if (call == load.loadingCall) {
-      call.answer(LoadedValue.lookup(load.run().value()));
+      call.answer(LoadedValue.toLookup(load.run().value()));
     } else if (!load.isSharedWith(call)) {
       redirect(call, NextStep.ALONE, UnstoredOutcome.UNSTORED);
     } else {

@@ -125,7 +125,7 @@ final class Callers<K, V> {
   }
 
   /** Removes the callers that were cancelled, interrupted or answered elsewhere. */
-  void prune() {
+  void removeEnded() {
     for (Call<K, V> call : all()) {
       if (call.hasEnded()) {
         remove(call);

@@ -36,7 +36,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   private final GrantingLoader<K, V> grantingLoader;
-  private final CompletableFuture<Boolean> waiting = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> waitStarted = new CompletableFuture<>();
 
   public static <K, V> ClaimCall<K, V> of(
       K key,
@@ -103,7 +103,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   @Override
   public CompletableFuture<?> waiting() {
-    return waiting;
+    return waitStarted;
   }
 
   @Override
@@ -111,7 +111,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     if (isRefreshing()) {
       onNotGranted(null);
     } else {
-      waiting.complete(true);
+      waitStarted.complete(true);
     }
   }
 

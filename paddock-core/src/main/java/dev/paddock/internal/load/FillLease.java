@@ -47,7 +47,7 @@ final class FillLease {
   private final long leaseMillis;
   private final long graceMillis;
   private final long sentNanos;
-  private final long marginNanos;
+  private final long lossWarningMarginNanos;
 
   /** The delay before the first renewal; 0 if renewal is off. */
   private final long firstRenewalNanos;
@@ -61,7 +61,7 @@ final class FillLease {
   final boolean borrowed;
 
   private final ShortLock lock = new ShortLock();
-  private final List<Runnable> onLost = new ArrayList<>();
+  private final List<Runnable> lossCallbacks = new ArrayList<>();
   private State state = State.HELD;
 
   /** Whether {@link #start} was called, which it never is for a borrowed lease. */
@@ -100,7 +100,7 @@ final class FillLease {
     this.graceMillis = graceMillis;
     this.firstRenewalNanos = firstRenewalNanos;
     this.sentNanos = sentNanos;
-    this.marginNanos = Math.min(leaseMillis * 100_000L, 100_000_000L);
+    this.lossWarningMarginNanos = Math.min(leaseMillis * 100_000L, 100_000_000L);
     this.validUntilNanos = sentNanos + leaseMillis * 1_000_000L;
   }
 
@@ -122,7 +122,8 @@ final class FillLease {
   }
 
   private void armLossTimer() {
-    lossTimer = env.schedule(this::onLossTimer, validUntilNanos - marginNanos - env.nanoTime());
+    lossTimer =
+        env.schedule(this::onLossTimer, validUntilNanos - lossWarningMarginNanos - env.nanoTime());
   }
 
   private void onLossTimer() {
@@ -132,7 +133,7 @@ final class FillLease {
       if (state != State.HELD) {
         return;
       }
-      if (validUntilNanos - marginNanos - env.nanoTime() > 0) {
+      if (validUntilNanos - lossWarningMarginNanos - env.nanoTime() > 0) {
         armLossTimer();
         return;
       }
@@ -209,8 +210,8 @@ final class FillLease {
   }
 
   private List<Runnable> takeCallbacks() {
-    List<Runnable> all = new ArrayList<>(onLost);
-    onLost.clear();
+    List<Runnable> all = new ArrayList<>(lossCallbacks);
+    lossCallbacks.clear();
     return all;
   }
 
@@ -247,7 +248,7 @@ final class FillLease {
         return;
       }
       if (!isLost()) {
-        onLost.add(callback);
+        lossCallbacks.add(callback);
         return;
       }
     } finally {
@@ -293,7 +294,7 @@ final class FillLease {
         margin = Math.min(margin, 0);
       }
       state = State.ENDED;
-      onLost.clear();
+      lossCallbacks.clear();
       cancelTimers();
     } finally {
       lock.unlock();

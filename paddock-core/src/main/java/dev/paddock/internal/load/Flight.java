@@ -100,7 +100,7 @@ public final class Flight<K, V> {
         () -> {
           boolean joined = !callers.isEmpty();
           background = refresh;
-          first.forEach(this::addLate);
+          first.forEach(this::addLateCaller);
           acquisition.skipStore(
               !first.isEmpty()
                   && callers.all().stream().allMatch(call -> call.nextAttempt.hasStoreFailed()));
@@ -192,7 +192,7 @@ public final class Flight<K, V> {
   }
 
   /** Records in the current load, if any, that this process has changed the key. */
-  void markDetached() {
+  void markKeyChanged() {
     LoadAttempt<K, V> load = supervisor.attempt();
     if (load != null) {
       load.keyChangedLocally = true;
@@ -246,7 +246,7 @@ public final class Flight<K, V> {
     switch (state) {
       case DONE, ABANDONED -> table.reads.startOver(List.of(call));
       case NEW -> {
-        addLate(call);
+        addLateCaller(call);
         acquisition.skipStore(
             storeCondition() == StoreCondition.FAILED && call.nextAttempt.hasStoreFailed());
         if (admission != null && (background != null || !table.waitsForThread(call))) {
@@ -262,17 +262,17 @@ public final class Flight<K, V> {
           table.reads.startOver(List.of(call));
           return;
         }
-        addLate(call);
+        addLateCaller(call);
         supervisor.addWaiter(call);
       }
       case BACKING_OFF -> {
         // The store may have recovered, so skip it only if it has already failed for this call.
         acquisition.skipStore(call.nextAttempt.hasStoreFailed());
-        addLate(call);
+        addLateCaller(call);
         acquire();
       }
       case ACQUIRING, WAITING, FILLING -> {
-        addLate(call);
+        addLateCaller(call);
         callers.startWait(call);
         if (state == FlightState.WAITING) {
           acquisition.addWaiter(call);
@@ -292,9 +292,9 @@ public final class Flight<K, V> {
         && !requireNonNull(supervisor.attempt()).mayShareUnconfirmed(call);
   }
 
-  private void addLate(Call<K, V> call) {
+  private void addLateCaller(Call<K, V> call) {
     callers.addLate(call);
-    timeouts.startSoft(call);
+    timeouts.startSoftTimeout(call);
   }
 
   /** Removes a caller at its soft or hard timeout, without cancelling this flight's own load. */
@@ -415,7 +415,7 @@ public final class Flight<K, V> {
 
   /** Loads as soon as the load limits allow it, under the current lease if there is one. */
   void queueLoad() {
-    callers.prune();
+    callers.removeEnded();
     hedging.chooseLeader();
     acquisition.stopWatching();
     lease.startRenewing();
@@ -469,7 +469,7 @@ public final class Flight<K, V> {
 
   /** Ends the flight and releases its lease if nobody needs the load. Returns whether it did. */
   boolean finishIfUnneeded() {
-    callers.prune();
+    callers.removeEnded();
     if (!callers.isEmpty() || background != null) {
       return false;
     }
@@ -506,7 +506,7 @@ public final class Flight<K, V> {
     lease.release();
     LoadAttempt<K, V> load = supervisor.attempt();
     if (load != null) {
-      load.settled.complete(null);
+      load.resultHandled.complete(null);
     }
     for (Call<K, V> call : finish()) {
       call.unregisterWaits();

@@ -81,9 +81,9 @@ public final class FlightTable<K, V> {
 
   /** Keeps one permit of each load limit for callers that hold a database connection. */
   public void reservePermits() {
-    bulkhead.reserve();
+    bulkhead.reservePermit();
     if (cache.limiter() != null) {
-      cache.limiter().reserve();
+      cache.limiter().reservePermit();
     }
   }
 
@@ -270,7 +270,7 @@ public final class FlightTable<K, V> {
             ended -> {
               Throwable failure = ended.failure();
               if (failure == null) {
-                call.answer(LoadedValue.lookup(ended.value()));
+                call.answer(LoadedValue.toLookup(ended.value()));
               } else if (ended.failedByInterrupt() && call.blocks()) {
                 call.fail(
                     new PaddockInterruptedException(
@@ -316,7 +316,7 @@ public final class FlightTable<K, V> {
   void share(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
     if (!cache.config().copyValues() || loaded.value() == null) {
       call.reportAvoidedLoad(cache.events());
-      call.answer(LoadedValue.lookup(loaded.value()));
+      call.answer(LoadedValue.toLookup(loaded.value()));
       return;
     }
     EntryCoder.Payload payload = loaded.payload();
@@ -327,7 +327,7 @@ public final class FlightTable<K, V> {
             ifNotCopied.run();
           } else {
             call.reportAvoidedLoad(cache.events());
-            call.answerInline(LoadedValue.lookup(copy != null ? copy : loaded.value()));
+            call.answerInline(LoadedValue.toLookup(copy != null ? copy : loaded.value()));
           }
         });
   }
@@ -342,7 +342,7 @@ public final class FlightTable<K, V> {
     byKey.computeIfPresent(
         key,
         (same, flights) -> {
-          flights.stream().filter(each -> each != except).forEach(Flight::markDetached);
+          flights.stream().filter(each -> each != except).forEach(Flight::markKeyChanged);
           return flights;
         });
     Flight<K, V> flight = joinable.get(key);

@@ -25,21 +25,21 @@ import org.jspecify.annotations.Nullable;
 public final class GrantedLoad<K, V> implements Grant {
   private final LoadRun<K, V> run;
   private final LoadAttempt<K, V> attempt;
-  private final Executor scope = LoadStack.currentScope();
+  private final Executor scope = LoadStack.capturePermits();
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicReference<CompletableFuture<?>> ownWrites =
       new AtomicReference<>(completedFuture(true));
 
   private final GrantObserver observer;
-  private final CompletableFuture<@Nullable FillOutcome> settled;
+  private final CompletableFuture<@Nullable FillOutcome> resultHandled;
   private volatile @Nullable Duration filledTtl;
 
   GrantedLoad(LoadRun<K, V> run, GrantObserver observer) {
     this.run = run;
     this.attempt = requireNonNull(run.attempt);
     this.observer = observer;
-    this.settled =
-        attempt.settled.whenComplete(
+    this.resultHandled =
+        attempt.resultHandled.whenComplete(
             (outcome, never) ->
                 observer.onLoadEnded(
                     FillWriter.provesNotInvalidated(outcome), filledTtl, attempt.loadNanos()));
@@ -51,7 +51,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   /** Returns whether the load is still running, and shares an engine with the given cache. */
   public boolean isOpenIn(CacheParts<?, ?> cache) {
-    return attempt.belongsTo(cache) && !ended.get();
+    return attempt.sharesEngineWith(cache) && !ended.get();
   }
 
   /** Returns false if this process has changed the key since the load began. */
@@ -119,7 +119,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean wasStoredUnderLease() {
-    return owner() != null && attempt.settled.getNow(null) == FillOutcome.STORED;
+    return owner() != null && attempt.resultHandled.getNow(null) == FillOutcome.STORED;
   }
 
   @Override
@@ -152,7 +152,7 @@ public final class GrantedLoad<K, V> implements Grant {
         .thenCompose(
             written -> {
               run.endGranted(payload, null);
-              return settled.thenApply(this::toFillResult);
+              return resultHandled.thenApply(this::toFillResult);
             });
   }
 
@@ -174,7 +174,7 @@ public final class GrantedLoad<K, V> implements Grant {
       run.skipCaching();
       run.endGranted(null, null);
     }
-    return settled;
+    return resultHandled;
   }
 
   @Override
@@ -182,7 +182,7 @@ public final class GrantedLoad<K, V> implements Grant {
     if (ended.compareAndSet(false, true)) {
       run.endGranted(null, failure);
     }
-    return settled;
+    return resultHandled;
   }
 
   @Override
@@ -190,7 +190,7 @@ public final class GrantedLoad<K, V> implements Grant {
     if (ended.compareAndSet(false, true)) {
       run.giveUp();
     }
-    return settled;
+    return resultHandled;
   }
 
   @Override

@@ -68,7 +68,7 @@ final class Hedging<K, V> {
   private int hedges;
 
   /** Whether the callers have already waited for an earlier load of the key. */
-  private boolean replacesLoad;
+  private boolean followsEarlierLoad;
 
   private CompletionStage<?> statusUpdates = CompletableFuture.completedFuture(true);
 
@@ -79,7 +79,7 @@ final class Hedging<K, V> {
   private @Nullable FillLease ownedLease;
   private boolean overdue;
   private Environment.@Nullable Timer timer;
-  private long timerNanos;
+  private long timerDueNanos;
 
   Hedging(
       Flight<K, V> flight,
@@ -98,7 +98,7 @@ final class Hedging<K, V> {
 
   /** Chooses which waiter runs a hedged load or a retry. */
   void chooseLeader() {
-    if (policy.isAdaptive() && (replacesLoad || hedges > 0) && !callers.isEmpty()) {
+    if (policy.isAdaptive() && (followsEarlierLoad || hedges > 0) && !callers.isEmpty()) {
       callers.markAllArrivedEarly();
       callers.putFirst(WaitPolicy.chooseNextLoader(callers.earlyArrivals(), hedges));
     }
@@ -114,7 +114,7 @@ final class Hedging<K, V> {
     if (!policy.isAdaptive()) {
       return LeaseTerms.NONE;
     }
-    Holder overtaken = untilTakeover() <= 0 ? holder : null;
+    Holder overtaken = nanosUntilTakeover() <= 0 ? holder : null;
     hedges = overtaken != null ? overtaken.status.hedges() + 1 : hedgesWithoutLease();
     chooseLeader();
     Call<K, V> leader =
@@ -169,7 +169,7 @@ final class Hedging<K, V> {
       holder = new Holder(reply.epoch(), reply.seq(), guess, now);
     }
     hedges = hedgesWithoutLease();
-    replacesLoad = true;
+    followsEarlierLoad = true;
     for (Call<K, V> call : callers.all()) {
       call.history()
           .addLoad(reply.epoch(), reply.seq(), LoadStatus.decode(reply.note()).hedges() > 0);
@@ -242,13 +242,13 @@ final class Hedging<K, V> {
   }
 
   /** Returns the time until one of the callers takes over the holder's lease. */
-  long untilTakeover() {
+  long nanosUntilTakeover() {
     return holder == null
         ? WaitPolicy.NEVER
-        : callers.all().stream().mapToLong(this::untilTakeover).min().orElse(WaitPolicy.NEVER);
+        : callers.all().stream().mapToLong(this::nanosUntilTakeover).min().orElse(WaitPolicy.NEVER);
   }
 
-  long untilTakeover(Call<K, V> call) {
+  long nanosUntilTakeover(Call<K, V> call) {
     Holder other = holder;
     return other == null || takeoverRefused || call.hasEnded()
         ? WaitPolicy.NEVER
@@ -265,7 +265,7 @@ final class Hedging<K, V> {
       hedges = hedgesWithoutLease();
       return;
     }
-    callers.prune();
+    callers.removeEnded();
     chooseLeader();
     moveWaitersAway(callers.isEmpty() ? null : callers.all().get(0));
   }
@@ -310,17 +310,17 @@ final class Hedging<K, V> {
     if (load == null || trySkipCommitWait(waiter, requireNonNull(loadStatus))) {
       return;
     }
-    long nanos = untilOverdue(waiter);
+    long nanos = nanosUntilOverdue(waiter);
     long due = engine.env().nanoTime() + nanos;
     if (nanos < table.cache.config().maxLoadTime().toNanos()
-        && (timer == null || due - timerNanos < 0)) {
+        && (timer == null || due - timerDueNanos < 0)) {
       cancelTimer();
-      timerNanos = due;
+      timerDueNanos = due;
       timer = engine.schedule(() -> serial.execute(this::checkOverdue), Math.max(0, nanos));
     }
   }
 
-  private long untilOverdue(Call<K, V> waiter) {
+  private long nanosUntilOverdue(Call<K, V> waiter) {
     LoadStatus running = requireNonNull(loadStatus);
     // If this load owns the lease, use the shortest hedge delay that any waiter in the fleet could
     // have. Local waiters are then already watching the store when another process starts a hedge.
@@ -353,7 +353,7 @@ final class Hedging<K, V> {
     if (load == null) {
       return;
     }
-    List<Call<K, V>> due = waiters().stream().filter(call -> untilOverdue(call) <= 0).toList();
+    List<Call<K, V>> due = waiters().stream().filter(call -> nanosUntilOverdue(call) <= 0).toList();
     List<Call<K, V>> nested = due.stream().filter(this::mayBeNested).toList();
     if (!nested.isEmpty()) {
       // The running load may be waiting for these calls, so they load separately. Their result is
@@ -431,7 +431,7 @@ final class Hedging<K, V> {
     }
   }
 
-  void stop() {
+  void stopOverdueChecks() {
     cancelTimer();
     load = null;
   }
@@ -444,13 +444,13 @@ final class Hedging<K, V> {
     } else {
       callers.all().forEach(call -> call.history().addLoad());
     }
-    replacesLoad = true;
+    followsEarlierLoad = true;
     overdue = false;
     nestedLoads = 0;
   }
 
   void close() {
-    stop();
+    stopOverdueChecks();
     formerWaiters.clear();
   }
 

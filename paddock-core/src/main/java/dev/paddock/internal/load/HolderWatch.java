@@ -39,7 +39,7 @@ final class HolderWatch {
   private boolean notified;
   private @Nullable StoredEntry notifiedValue;
   private @Nullable HintSubscription subscription;
-  private long pollNanos = FIRST_POLL_NANOS;
+  private long pollIntervalNanos = FIRST_POLL_NANOS;
   private Environment.@Nullable Timer timer;
   private long nextPollNanos;
 
@@ -72,7 +72,7 @@ final class HolderWatch {
   }
 
   /** Schedules the next poll, given the time that is left on the holder's lease. */
-  void waitFor(long leftNanos) {
+  void awaitHolder(long leftNanos) {
     waiting = true;
     if (notified) {
       serveOrPoll(notifiedValue);
@@ -87,8 +87,8 @@ final class HolderWatch {
       subscription = opened;
       opened.ready().whenComplete((ready, error) -> serial.accept(() -> onReady(opened, ready)));
     }
-    long delay = (long) (pollNanos * (0.75 + 0.5 * engine.randomUnit()));
-    pollNanos = Math.min(pollNanos * 2, MAX_POLL_NANOS);
+    long delay = (long) (pollIntervalNanos * (0.75 + 0.5 * engine.randomUnit()));
+    pollIntervalNanos = Math.min(pollIntervalNanos * 2, MAX_POLL_NANOS);
     // Add jitter, so that the waiting processes do not all poll at the same moment.
     long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_JITTER_NANOS * engine.randomUnit());
     schedulePoll(Math.min(delay, takeover));
@@ -135,7 +135,7 @@ final class HolderWatch {
       events.subscribed(Boolean.TRUE.equals(ready));
     }
     if (opened == subscription && Boolean.TRUE.equals(ready)) {
-      pollNanos = SUBSCRIBED_POLL_NANOS;
+      pollIntervalNanos = SUBSCRIBED_POLL_NANOS;
       onNotification(null);
     }
   }
@@ -147,7 +147,7 @@ final class HolderWatch {
       subscription.close();
       subscription = null;
     }
-    pollNanos = FIRST_POLL_NANOS;
+    pollIntervalNanos = FIRST_POLL_NANOS;
   }
 
   private void cancelTimer() {

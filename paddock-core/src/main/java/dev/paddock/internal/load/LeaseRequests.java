@@ -49,14 +49,14 @@ final class LeaseRequests<K, V> {
 
   private long sentNanos;
   private long leaseMillis;
-  private long queueMillis;
+  private long extraDeadlineMillis;
   private int resends;
   private long holderUntilNanos;
   private long holderEpoch;
   private long holderSeq;
   private int epochsSeen;
   private int releasesSeen;
-  private boolean contended;
+  private boolean contentionReported;
 
   /** The {@link UnstoredOutcome} counter when the lease was last found taken, or -1 if unknown. */
   private long lastSeenOutcomeCount = -1;
@@ -96,7 +96,7 @@ final class LeaseRequests<K, V> {
         seen = call.nextAttempt.unusableEntry();
       }
     }
-    String asking = owner == null ? engine.newOwner() : owner;
+    String asking = owner == null ? engine.newOwnerId() : owner;
     owner = asking;
     leaseMillis = table.leaseSizing.leaseMillis();
     sentNanos = engine.env().nanoTime();
@@ -110,7 +110,7 @@ final class LeaseRequests<K, V> {
             mode,
             degraded,
             seen,
-            gateway.timeoutMillis() + queueMillis,
+            gateway.timeoutMillis() + extraDeadlineMillis,
             bid.encodedStatus(),
             bid.epoch(),
             bid.seq());
@@ -172,10 +172,10 @@ final class LeaseRequests<K, V> {
    * connection. The next request gets a longer deadline.
    */
   boolean shouldResend(AcquireReply reply) {
-    if (reply.status() != AcquireReply.Status.TOO_LATE || !gateway.isOverdue(sentNanos)) {
+    if (reply.status() != AcquireReply.Status.TOO_LATE || !gateway.hasTimeoutElapsed(sentNanos)) {
       return false;
     }
-    queueMillis = 2 * (engine.env().nanoTime() - sentNanos) / 1_000_000L;
+    extraDeadlineMillis = 2 * (engine.env().nanoTime() - sentNanos) / 1_000_000L;
     return resends++ < MAX_RESENDS;
   }
 
@@ -250,8 +250,8 @@ final class LeaseRequests<K, V> {
       holderEpoch = reply.epoch();
       epochsSeen++;
     }
-    if (!contended) {
-      contended = true;
+    if (!contentionReported) {
+      contentionReported = true;
       events.leaseContended(key, Duration.ofMillis(reply.leftMillis()));
     }
   }

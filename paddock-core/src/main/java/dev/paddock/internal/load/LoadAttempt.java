@@ -59,7 +59,7 @@ final class LoadAttempt<K, V> {
 
   final long startNanos;
   private final long startMillis;
-  private final AtomicLong changeStamp;
+  private final AtomicLong expectedChangeCount;
   private final CacheParts<K, V> cache;
   private final StoreKey key;
 
@@ -80,7 +80,7 @@ final class LoadAttempt<K, V> {
   final LoadSupervisor<K, V> supervisor;
 
   /** Completes, with the fill's outcome if there is one, when the flight has used the result. */
-  final CompletableFuture<@Nullable FillOutcome> settled = new CompletableFuture<>();
+  final CompletableFuture<@Nullable FillOutcome> resultHandled = new CompletableFuture<>();
 
   /** Whether the flight was removed from the {@link FlightTable}, so that writes cannot find it. */
   volatile boolean unregistered;
@@ -121,7 +121,7 @@ final class LoadAttempt<K, V> {
     this.storeCondition = startState.store();
     this.oldEntry = startState.replaced();
     this.markers = startState.markers();
-    this.changeStamp = new AtomicLong(cache.local().stamp(key));
+    this.expectedChangeCount = new AtomicLong(cache.local().stamp(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
     if (reason == AcquireReply.Reason.CONFIRMATION && lease != null) {
@@ -244,7 +244,7 @@ final class LoadAttempt<K, V> {
 
   /** Returns whether a cache uses this load's engine, so that it may have the same keys. */
   @SuppressWarnings("ReferenceEquality") // EngineContexts are compared by identity.
-  boolean belongsTo(CacheParts<?, ?> other) {
+  boolean sharesEngineWith(CacheParts<?, ?> other) {
     return cache.engine() == other.engine();
   }
 
@@ -286,12 +286,12 @@ final class LoadAttempt<K, V> {
 
   /** Returns whether this process knows of no invalidation since the load began. */
   boolean isCurrent() {
-    return !unregistered && changeStamp.get() == cache.local().stamp(key);
+    return !unregistered && expectedChangeCount.get() == cache.local().stamp(key);
   }
 
   /** Keeps the loader's own write to the key from counting as an invalidation. */
   void ignoreOneChange() {
-    changeStamp.incrementAndGet();
+    expectedChangeCount.incrementAndGet();
   }
 
   /**
@@ -308,7 +308,7 @@ final class LoadAttempt<K, V> {
   }
 
   /** Returns false if the value's tags or cache may have been invalidated during the load. */
-  boolean mayShare(@Nullable FillRequest fill) {
+  boolean areTagsCurrent(@Nullable FillRequest fill) {
     return fill == null
         ? cache.policy().mayShare(markers, tags(), startMillis)
         : cache.policy().mayShare(markers, fill.entry().tags(), fill.entry().loadStartMillis());
@@ -388,7 +388,7 @@ final class LoadAttempt<K, V> {
 
   void keepForOutage() {
     if (isCacheable()) {
-      cache.local().keepForOutage(key, changeStamp.get(), result(), ttl().softMillis());
+      cache.local().keepForOutage(key, expectedChangeCount.get(), result(), ttl().softMillis());
     } else if (!run().isCachingSkipped()) {
       cache.local().dropLocalCopies(key);
     }
@@ -396,7 +396,7 @@ final class LoadAttempt<K, V> {
 
   void keepFailure(Throwable failure, Duration backoff) {
     if (!backoff.isZero()) {
-      cache.local().keepFailure(key, changeStamp.get(), failure, backoff.toNanos());
+      cache.local().keepFailure(key, expectedChangeCount.get(), failure, backoff.toNanos());
     }
   }
 }

@@ -71,7 +71,7 @@ final class LoadCompletion<K, V> {
     if (shared) {
       table.waitPolicy.recentUnstored.forget(key);
     } else if (countsAsUnstored) {
-      table.waitPolicy.recentUnstored.onEnded(
+      table.waitPolicy.recentUnstored.onNothingStored(
           key, UnstoredOutcome.UNSTORED, load.loadNanos(), false, false);
     }
     FillLease held = lease.get();
@@ -119,8 +119,8 @@ final class LoadCompletion<K, V> {
             || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
     // Make callers that joined mid-load read again if another client may have deleted the key.
     boolean confirmed = request.receipt() != FillRequest.Receipt.UNCONFIRMED;
-    answerCallers(proven && confirmed && load.mayShare(request));
-    load.settled.complete(outcome);
+    answerCallers(proven && confirmed && load.areTagsCurrent(request));
+    load.resultHandled.complete(outcome);
   }
 
   /** Checks that the lease is still held, which proves that the key was not invalidated. */
@@ -129,7 +129,7 @@ final class LoadCompletion<K, V> {
     table.writer.confirmAndRelease(
         key,
         held,
-        owned -> parts.serial().execute(() -> answerCallers(owned && load.mayShare(null))));
+        owned -> parts.serial().execute(() -> answerCallers(owned && load.areTagsCurrent(null))));
   }
 
   private void startAwaitingConfirmation() {

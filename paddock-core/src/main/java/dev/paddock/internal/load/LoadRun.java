@@ -33,7 +33,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private final Loader<K, V> loader;
   private final @Nullable FillLease lease;
   private final CacheParts<K, V> cache;
-  private final Supplier<@Nullable V> stale;
+  private final Supplier<@Nullable V> staleValue;
 
   private final Consumer<LoadRun<K, V>> onEnd;
 
@@ -42,8 +42,8 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private volatile @Nullable Duration coolDown;
   private volatile @Nullable V unchangedValue;
   private final AtomicReference<List<String>> tags = new AtomicReference<>(List.of());
-  private volatile boolean skipped;
-  private volatile boolean absent;
+  private volatile boolean cachingSkipped;
+  private volatile boolean markedAbsent;
   private @Nullable V value;
   private @Nullable Throwable failure;
   private boolean interrupted;
@@ -66,14 +66,14 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
       Loader<K, V> loader,
       @Nullable FillLease lease,
       CacheParts<K, V> cache,
-      Supplier<@Nullable V> stale,
+      Supplier<@Nullable V> staleValue,
       Consumer<LoadRun<K, V>> onEnd) {
     this.key = key;
     this.storeKey = storeKey;
     this.loader = loader;
     this.lease = lease;
     this.cache = cache;
-    this.stale = stale;
+    this.staleValue = staleValue;
 
     this.onEnd = onEnd;
   }
@@ -139,7 +139,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   private void end(@Nullable V result, @Nullable Throwable error) {
     V unchanged = unchangedValue;
-    value = absent ? null : unchanged != null ? unchanged : result;
+    value = markedAbsent ? null : unchanged != null ? unchanged : result;
     failure = error;
     if (error != null) {
       boolean caught = isInterrupt(error);
@@ -203,7 +203,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   boolean isCachingSkipped() {
-    return skipped;
+    return cachingSkipped;
   }
 
   List<String> tags() {
@@ -238,7 +238,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public @Nullable V staleValue() {
-    return stale.get();
+    return staleValue.get();
   }
 
   @Override
@@ -313,11 +313,11 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public void skipCaching() {
-    skipped = true;
+    cachingSkipped = true;
   }
 
   @Override
   public void markAbsent() {
-    absent = true;
+    markedAbsent = true;
   }
 }

@@ -57,7 +57,7 @@ public final class LoadStack {
   }
 
   /** Runs a task whose cache calls may borrow the given permits, unless they were released. */
-  static void runWith(List<Permit> permits, Runnable task) {
+  static void runWithPermits(List<Permit> permits, Runnable task) {
     List<Permit> live = Permit.union(List.of(), permits);
     if (permits().containsAll(live)) {
       task.run();
@@ -66,9 +66,9 @@ public final class LoadStack {
     }
   }
 
-  public static Executor currentScope() {
+  public static Executor capturePermits() {
     List<Permit> permits = permits();
-    return task -> runWith(permits, task);
+    return task -> runWithPermits(permits, task);
   }
 
   static boolean isLoading() {

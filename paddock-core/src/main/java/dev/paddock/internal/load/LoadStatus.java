@@ -13,7 +13,7 @@ package dev.paddock.internal.load;
  */
 record LoadStatus(long usualMillis, int hedges, Phase phase) {
   private static final int MAX_HEDGES = 20;
-  private static final long MAX_MILLIS = 86_400_000;
+  private static final long MAX_USUAL_MILLIS = 86_400_000;
 
   enum Phase {
     QUEUED,
@@ -24,7 +24,7 @@ record LoadStatus(long usualMillis, int hedges, Phase phase) {
   }
 
   LoadStatus {
-    usualMillis = Math.min(usualMillis, MAX_MILLIS);
+    usualMillis = Math.min(usualMillis, MAX_USUAL_MILLIS);
     hedges = Math.min(hedges, MAX_HEDGES);
   }
 

@@ -13,56 +13,56 @@ import org.jspecify.annotations.Nullable;
 final class LoadTimeouts<K, V> {
   private final FlightTable<K, V> table;
   private final Callers<K, V> callers;
-  private final Consumer<Call<K, V>> leave;
+  private final Consumer<Call<K, V>> leaveFlight;
   private final Supplier<Duration> retryAfter;
   private @Nullable LoadAttempt<K, V> attempt;
 
   LoadTimeouts(
       FlightTable<K, V> table,
       Callers<K, V> callers,
-      Consumer<Call<K, V>> leave,
+      Consumer<Call<K, V>> leaveFlight,
       Supplier<Duration> retryAfter) {
     this.table = table;
     this.callers = callers;
-    this.leave = leave;
+    this.leaveFlight = leaveFlight;
     this.retryAfter = retryAfter;
   }
 
-  void loadStarted(LoadAttempt<K, V> load, Call<K, V> loadingCall) {
+  void onLoadStarted(LoadAttempt<K, V> load, Call<K, V> loadingCall) {
     attempt = load;
-    if (!startSoft(loadingCall)) {
-      startHard(loadingCall);
+    if (!startSoftTimeout(loadingCall)) {
+      startHardTimeout(loadingCall);
     }
   }
 
   /** Starts the soft timeout. Returns false if none is set or the caller has no stale value. */
-  boolean startSoft(Call<K, V> call) {
+  boolean startSoftTimeout(Call<K, V> call) {
     Duration soft = table.cache.config().softLoadTimeout();
     if (soft == null || call.staleFallback() == null) {
       return false;
     }
     long waited = table.cache.engine().env().nanoTime() - call.startNanos;
-    callers.startLoadTimer(call, soft.toNanos() - waited, this::onSoft);
+    callers.startLoadTimer(call, soft.toNanos() - waited, this::onSoftTimeout);
     return true;
   }
 
-  private void onSoft(Call<K, V> call) {
+  private void onSoftTimeout(Call<K, V> call) {
     if (table.fallbacks.serveStale(call)) {
-      leave.accept(call);
+      leaveFlight.accept(call);
     } else {
-      startHard(call);
+      startHardTimeout(call);
     }
   }
 
-  private void startHard(Call<K, V> call) {
+  private void startHardTimeout(Call<K, V> call) {
     Duration hard = table.cache.config().hardLoadTimeout();
     if (hard != null && attempt != null && call == attempt.loadingCall) {
-      callers.startLoadTimer(call, hard.toNanos() - attempt.elapsedNanos(), this::onHard);
+      callers.startLoadTimer(call, hard.toNanos() - attempt.elapsedNanos(), this::onHardTimeout);
     }
   }
 
-  private void onHard(Call<K, V> call) {
-    leave.accept(call);
+  private void onHardTimeout(Call<K, V> call) {
+    leaveFlight.accept(call);
     table.fallbacks.answer(call, Fallbacks.Reason.HARD_TIMEOUT, retryAfter.get(), null);
   }
 }

@@ -10,7 +10,7 @@ import java.util.Arrays;
 /** The durations of the most recent loads of one method or cache. Thread-safe. */
 public final class LoadTimes {
   private final ShortLock lock = new ShortLock();
-  private final long[] millis = new long[16];
+  private final long[] recentMillis = new long[16];
   private long count;
   private volatile long usualMillis;
 
@@ -22,8 +22,8 @@ public final class LoadTimes {
   public void add(long loadMillis) {
     lock.lock();
     try {
-      millis[(int) (count++ % millis.length)] = loadMillis;
-      long[] sorted = Arrays.copyOf(millis, (int) Math.min(count, millis.length));
+      recentMillis[(int) (count++ % recentMillis.length)] = loadMillis;
+      long[] sorted = Arrays.copyOf(recentMillis, (int) Math.min(count, recentMillis.length));
       Arrays.sort(sorted);
       usualMillis = sorted[(sorted.length - 1) * 3 / 4];
     } finally {

@@ -167,7 +167,7 @@ public final class LoadWarnings {
 
   private void warn(Call<?, ?> call, Kind kind, Supplier<String> warning) {
     long now = cache.engine().env().nanoTime();
-    Object method = WaitPolicy.method(call);
+    Object method = WaitPolicy.methodOf(call);
     List<Object> subject = List.of(method, kind);
     Long last = lastLoggedNanos.putIfAbsent(subject, now);
     if (last == null

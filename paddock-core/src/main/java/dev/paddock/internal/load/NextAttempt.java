@@ -37,11 +37,11 @@ public final class NextAttempt {
     return forced;
   }
 
-  public void force() {
+  public void forceLoad() {
     forced = true;
   }
 
-  void stopForcing() {
+  void stopForcingLoad() {
     forced = false;
   }
 

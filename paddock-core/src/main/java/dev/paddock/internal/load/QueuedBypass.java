@@ -20,7 +20,7 @@ final class QueuedBypass<K, V> {
   QueuedBypass(Flight<K, V> flight, FlightParts<K, V> parts) {
     this.flight = flight;
     this.parts = parts;
-    this.hasValue = parts.table().waitPolicy.recentUnstored.watch(parts.key());
+    this.hasValue = parts.table().waitPolicy.recentUnstored.watchForValue(parts.key());
   }
 
   /** Ends the flight and returns true if its caller no longer needs a load of its own. */

@@ -42,7 +42,7 @@ final class Receipts {
   private final long startNanos;
 
   /** When each slot of {@link #tryTakeSlot} becomes free, relative to {@link #startNanos}. */
-  private final AtomicLongArray expiries;
+  private final AtomicLongArray slotExpiryNanos;
 
   private final AtomicInteger nextSlot = new AtomicInteger();
 
@@ -51,7 +51,7 @@ final class Receipts {
     this.engine = cache.engine();
     this.confirmLoads = RawValues.confirmLoads(cache.config());
     this.startNanos = engine.env().nanoTime();
-    this.expiries =
+    this.slotExpiryNanos =
         new AtomicLongArray(confirmLoads == ConfirmLoads.AUTO ? MAX_UNCONTENDED_RECEIPTS : 0);
   }
 
@@ -104,7 +104,7 @@ final class Receipts {
   private boolean tryTakeSlot(long millis) {
     int slot = nextSlot.getAndUpdate(last -> (last + 1) % MAX_UNCONTENDED_RECEIPTS);
     long now = engine.env().nanoTime() - startNanos;
-    long expiry = expiries.get(slot);
-    return expiry <= now && expiries.compareAndSet(slot, expiry, now + millis * 1_000_000L);
+    long expiry = slotExpiryNanos.get(slot);
+    return expiry <= now && slotExpiryNanos.compareAndSet(slot, expiry, now + millis * 1_000_000L);
   }
 }

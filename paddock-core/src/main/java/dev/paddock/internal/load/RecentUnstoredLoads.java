@@ -26,7 +26,7 @@ public final class RecentUnstoredLoads {
   private static final int MAX_KEYS = 1_024;
   private static final int BYPASS_DURATION_FACTOR = 2;
   private static final int MIN_TIMEOUTS_FOR_OVERLOAD = 5;
-  private static final long OVERLOAD_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long MIN_NANOS_FOR_OVERLOAD = TimeUnit.SECONDS.toNanos(2);
   private static final int IDLE_EXPIRY_FACTOR = 10;
 
   /** Whether a key's callers wait as usual, load for themselves, or fail when a load times out. */
@@ -79,16 +79,16 @@ public final class RecentUnstoredLoads {
   private final ShortLock lock = new ShortLock();
   private final LruMap<StoreKey, KeyHistory> keys = new LruMap<>(MAX_KEYS);
 
-  private volatile long allExpiredNanos;
+  private volatile long latestExpiryNanos;
 
   RecentUnstoredLoads(Environment env) {
     this.env = env;
-    this.allExpiredNanos = env.nanoTime();
+    this.latestExpiryNanos = env.nanoTime();
   }
 
   /** Returns whether no key is remembered. It is cheap enough to call on every hit. */
   public boolean isEmpty() {
-    if (!keys.isEmpty() && allExpiredNanos - env.nanoTime() < 0) {
+    if (!keys.isEmpty() && latestExpiryNanos - env.nanoTime() < 0) {
       keys.clear();
     }
     return keys.isEmpty();
@@ -104,7 +104,7 @@ public final class RecentUnstoredLoads {
   }
 
   /** Returns a supplier that becomes true once {@link #forget} reports that the key has a value. */
-  BooleanSupplier watch(StoreKey key) {
+  BooleanSupplier watchForValue(StoreKey key) {
     KeyHistory known = keys.get(key);
     return () -> known != null && known.hasValue;
   }
@@ -130,7 +130,7 @@ public final class RecentUnstoredLoads {
    * @param fromStore whether the store reported the load, in which case this process may already
    *     have recorded it
    */
-  void onEnded(
+  void onNothingStored(
       StoreKey storeKey, UnstoredOutcome ending, long loadNanos, boolean again, boolean fromStore) {
     long now = env.nanoTime();
     update(
@@ -171,7 +171,7 @@ public final class RecentUnstoredLoads {
           boolean before = key.overloaded;
           key.overloaded =
               key.timeouts >= MIN_TIMEOUTS_FOR_OVERLOAD
-                  && now - key.firstTimeoutNanos >= OVERLOAD_NANOS;
+                  && now - key.firstTimeoutNanos >= MIN_NANOS_FOR_OVERLOAD;
           return key.overloaded && !before;
         });
   }
@@ -202,7 +202,7 @@ public final class RecentUnstoredLoads {
     return keys.get(storeKey) != null && update(storeKey, key -> key.timeouts > 0);
   }
 
-  void onFailure(StoreKey storeKey, FailureTypes types) {
+  void recordFailureTypes(StoreKey storeKey, FailureTypes types) {
     update(storeKey, key -> key.failureTypes = types);
   }
 
@@ -231,8 +231,8 @@ public final class RecentUnstoredLoads {
   }
 
   private long keepUntil(long nanos) {
-    if (nanos - allExpiredNanos > 0) {
-      allExpiredNanos = nanos;
+    if (nanos - latestExpiryNanos > 0) {
+      latestExpiryNanos = nanos;
     }
     return nanos;
   }

@@ -17,21 +17,21 @@ import org.jspecify.annotations.Nullable;
  * fill must not end this bypass. Thread-safe.
  */
 public final class UnreadableKeys {
-  private final RecentUnstoredLoads replaced;
+  private final RecentUnstoredLoads recentlyReplaced;
   private final boolean adaptiveWaiting;
 
   public UnreadableKeys(CacheParts<?, ?> cache) {
-    this.replaced = new RecentUnstoredLoads(cache.engine().env());
+    this.recentlyReplaced = new RecentUnstoredLoads(cache.engine().env());
     this.adaptiveWaiting = cache.config().adaptiveWaiting();
   }
 
   public boolean isBypassed(StoreKey key) {
-    return adaptiveWaiting && replaced.onCall(key) == RecentUnstoredLoads.State.BYPASSED;
+    return adaptiveWaiting && recentlyReplaced.onCall(key) == RecentUnstoredLoads.State.BYPASSED;
   }
 
   /** Records that a load in any process has produced a replacement for an unreadable value. */
   public void onReplaced(StoreKey key, long loadNanos) {
-    replaced.onEnded(key, UnstoredOutcome.UNSTORED, loadNanos, false, false);
+    recentlyReplaced.onNothingStored(key, UnstoredOutcome.UNSTORED, loadNanos, false, false);
   }
 
   /** Returns an observer that calls {@link #onReplaced} for the caller's own load. */

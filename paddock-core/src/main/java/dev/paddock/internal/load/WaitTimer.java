@@ -17,7 +17,7 @@ final class WaitTimer {
   private final Environment env;
   private final Consumer<Runnable> serial;
   private final PriorityQueue<Wait> waits = new PriorityQueue<>(1);
-  private int active;
+  private int activeWaits;
   private Environment.@Nullable Timer timer;
 
   /** One deadline. If cancelled, it stays queued until it is due or no wait is active. */
@@ -31,7 +31,7 @@ final class WaitTimer {
     }
 
     void cancel() {
-      if (onTimeout != null && --active == 0) {
+      if (onTimeout != null && --activeWaits == 0) {
         waits.clear();
         reschedule();
       }
@@ -51,7 +51,7 @@ final class WaitTimer {
 
   Wait start(Runnable onTimeout, long nanos) {
     Wait wait = new Wait(onTimeout, env.nanoTime() + nanos);
-    active++;
+    activeWaits++;
     waits.add(wait);
     if (waits.peek() == wait) {
       reschedule();

@@ -51,7 +51,7 @@ final class Breaker {
   private final Deadlines deadlines;
 
   /** The shards that have timed out since their last reply; normally empty. */
-  private final ConcurrentHashMap<Object, Shard> failingShards = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Object, ShardCircuit> failingShards = new ConcurrentHashMap<>();
 
   private volatile boolean stopped;
 
@@ -62,7 +62,7 @@ final class Breaker {
     this.deadlines = deadlines;
   }
 
-  private static final class Shard {
+  private static final class ShardCircuit {
     final AtomicInteger consecutiveTimeouts = new AtomicInteger();
     final AtomicReference<State> state = new AtomicReference<>(State.FAILING);
     final Set<String> cachesThatIgnoreErrors = ConcurrentHashMap.newKeySet();
@@ -72,7 +72,7 @@ final class Breaker {
       return state.get() == State.OPEN;
     }
 
-    boolean open() {
+    boolean tryOpen() {
       return state.compareAndSet(State.FAILING, State.OPEN);
     }
   }
@@ -91,12 +91,12 @@ final class Breaker {
     if (failingShards.isEmpty()) {
       return false;
     }
-    Shard shard = failingShards.get(store.shardOf(key));
+    ShardCircuit shard = failingShards.get(store.shardOf(key));
     return shard != null && shard.isOpen();
   }
 
-  int openShards() {
-    return (int) failingShards.values().stream().filter(Shard::isOpen).count();
+  int openCircuitCount() {
+    return (int) failingShards.values().stream().filter(ShardCircuit::isOpen).count();
   }
 
   void recordReply(String cache, StoreKey key) {
@@ -106,7 +106,7 @@ final class Breaker {
   }
 
   void close(Object id, String cache, StoreKey key) {
-    Shard shard = failingShards.remove(id);
+    ShardCircuit shard = failingShards.remove(id);
     if (shard != null && shard.state.getAndSet(State.REMOVED) == State.OPEN) {
       emitChange(cache, key, false);
     }
@@ -114,8 +114,8 @@ final class Breaker {
 
   void recordTimeout(String cache, StoreKey key) {
     Object id = store.shardOf(key);
-    Shard shard = failingShards.computeIfAbsent(id, unknown -> new Shard());
-    if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN && shard.open()) {
+    ShardCircuit shard = failingShards.computeIfAbsent(id, unknown -> new ShardCircuit());
+    if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN && shard.tryOpen()) {
       emitChange(cache, key, true);
       scheduleProbe(id, shard, cache, key);
     }
@@ -126,19 +126,19 @@ final class Breaker {
   }
 
   @Nullable Throwable lastTimeoutIfOpen(ClientShard id) {
-    Shard shard = failingShards.get(id);
+    ShardCircuit shard = failingShards.get(id);
     return shard != null && shard.isOpen() ? shard.clientTimeout : null;
   }
 
   void onReadErrorIgnored(ClientShard id, String cache) {
-    Shard shard = failingShards.get(id);
+    ShardCircuit shard = failingShards.get(id);
     if (shard != null) {
       shard.cachesThatIgnoreErrors.add(cache);
     }
   }
 
   boolean callersIgnoreReadErrors(ClientShard id, String cache) {
-    Shard shard = failingShards.get(id);
+    ShardCircuit shard = failingShards.get(id);
     return shard != null && shard.cachesThatIgnoreErrors.contains(cache);
   }
 
@@ -148,11 +148,11 @@ final class Breaker {
       StoreKey key,
       Throwable failure,
       Supplier<CompletableFuture<Boolean>> probe) {
-    Shard shard = failingShards.computeIfAbsent(id, unknown -> new Shard());
+    ShardCircuit shard = failingShards.computeIfAbsent(id, unknown -> new ShardCircuit());
     shard.clientTimeout = failure;
     if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN
-        && openShards() < MAX_OPEN_CLIENT_SHARDS
-        && shard.open()) {
+        && openCircuitCount() < MAX_OPEN_CLIENT_SHARDS
+        && shard.tryOpen()) {
       emitChange(cache, key, true);
       probeClient(
           () -> !stopped && failingShards.get(id) == shard, probe, () -> close(id, cache, key));
@@ -191,7 +191,7 @@ final class Breaker {
     stopped = true;
   }
 
-  private void scheduleProbe(Object id, Shard shard, String cache, StoreKey key) {
+  private void scheduleProbe(Object id, ShardCircuit shard, String cache, StoreKey key) {
     if (stopped) {
       return;
     }
@@ -204,7 +204,7 @@ final class Breaker {
     }
   }
 
-  private void probe(Object id, Shard shard, String cache, StoreKey key) {
+  private void probe(Object id, ShardCircuit shard, String cache, StoreKey key) {
     if (stopped || failingShards.get(id) != shard) {
       return;
     }

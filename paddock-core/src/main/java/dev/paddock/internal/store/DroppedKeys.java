@@ -31,7 +31,9 @@ public final class DroppedKeys {
    * invalidation was requeued. Times are nanoseconds since {@code originNanos}; 0 means never.
    */
   private record Table(
-      AtomicLongArray drops, LruMap<StoreKey, Long> requeued, Predicate<StoreKey> requeue) {}
+      AtomicLongArray droppedAtNanos,
+      LruMap<StoreKey, Long> requeuedAtNanos,
+      Predicate<StoreKey> requeue) {}
 
   private final Gateway gateway;
   private final long originNanos;
@@ -58,7 +60,7 @@ public final class DroppedKeys {
           null,
           new Table(new AtomicLongArray(1 << STRIPE_BITS), new LruMap<>(MAX_REQUEUED), requeue));
     }
-    current.drops.accumulateAndGet(stripe(key), now(), Math::max);
+    current.droppedAtNanos.accumulateAndGet(stripe(key), elapsedNanos(), Math::max);
   }
 
   /**
@@ -67,29 +69,29 @@ public final class DroppedKeys {
    */
   public boolean mayBeOutdated(StoreKey key, StoredEntry entry, long sinceNanos) {
     Table current = table.get();
-    long droppedAt = current == null ? 0 : current.drops.get(stripe(key));
+    long droppedAt = current == null ? 0 : current.droppedAtNanos.get(stripe(key));
     if (current == null || droppedAt == 0) {
       return false;
     }
     if (entry.loadStartMillis() == 0) {
       // A value in an adopted cache has no load timestamp to compare, so invalidate its key once.
-      Long requeuedAt = current.requeued.get(key);
+      Long requeuedAt = current.requeuedAtNanos.get(key);
       if (requeuedAt != null && requeuedAt > droppedAt) {
         return sinceNanos - originNanos <= requeuedAt;
       }
       if (current.requeue.test(key)) {
-        current.requeued.put(key, now());
+        current.requeuedAtNanos.put(key, elapsedNanos());
       }
       return true;
     }
     // Compare ages instead of timestamps, because the store's clock may have been unknown when the
     // invalidation was dropped.
-    long dropAge = (now() - droppedAt) / 1_000_000L;
+    long dropAge = (elapsedNanos() - droppedAt) / 1_000_000L;
     long entryAge = gateway.store().nowMillis(key) - entry.loadStartMillis();
     return entryAge >= dropAge - dropAge / DRIFT_DIVISOR - marginMillis;
   }
 
-  private long now() {
+  private long elapsedNanos() {
     return gateway.nanoTime() - originNanos;
   }
 

@@ -155,7 +155,7 @@ public final class EngineContext {
     }
   }
 
-  public String newOwner() {
+  public String newOwnerId() {
     HexFormat hex = HexFormat.of();
     return hex.toHexDigits(env.randomLong()) + hex.toHexDigits(env.randomLong());
   }

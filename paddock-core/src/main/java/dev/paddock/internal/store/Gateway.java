@@ -81,12 +81,12 @@ public final class Gateway {
     return env.nanoTime();
   }
 
-  public @Nullable Duration sinceFailure() {
+  public @Nullable Duration timeSinceLastFailure() {
     Long failed = lastFailureNanos;
     return failed == null ? null : Duration.ofNanos(env.nanoTime() - failed);
   }
 
-  public boolean isOverdue(long sentNanos) {
+  public boolean hasTimeoutElapsed(long sentNanos) {
     return env.nanoTime() - sentNanos >= timeoutMillis * 1_000_000L;
   }
 
@@ -228,7 +228,7 @@ public final class Gateway {
   }
 
   public int openCircuitCount() {
-    return breaker.openShards();
+    return breaker.openCircuitCount();
   }
 
   public void close() {
@@ -287,7 +287,7 @@ public final class Gateway {
     }
 
     @Override
-    protected long silentNanos() {
+    protected long nanosSinceProgress() {
       long silent = store.silentNanos(key);
       if (extraTimeouts == 0 || silent == Long.MAX_VALUE) {
         return silent;

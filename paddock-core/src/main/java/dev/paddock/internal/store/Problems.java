@@ -47,8 +47,8 @@ public final class Problems {
   private final Environment env;
   private final Map<String, Wording> wordings = new ConcurrentHashMap<>();
   private final Map<Id, Occurrence> active = new ConcurrentHashMap<>();
-  private final Map<Id, Long> lastWarning = new ConcurrentHashMap<>();
-  private final Set<Id> logged = ConcurrentHashMap.newKeySet();
+  private final Map<Id, Long> lastWarningNanos = new ConcurrentHashMap<>();
+  private final Set<Id> loggedProblems = ConcurrentHashMap.newKeySet();
 
   Problems(Environment env) {
     this.env = env;
@@ -63,9 +63,10 @@ public final class Problems {
     Id id = new Id(cache, kind);
     long now = env.nanoTime();
     active.put(id, new Occurrence(subject, cause, now));
-    Long last = lastWarning.putIfAbsent(id, now);
-    if (last == null || (now - last >= LOG_INTERVAL_NANOS && lastWarning.replace(id, last, now))) {
-      logged.add(id);
+    Long last = lastWarningNanos.putIfAbsent(id, now);
+    if (last == null
+        || (now - last >= LOG_INTERVAL_NANOS && lastWarningNanos.replace(id, last, now))) {
+      loggedProblems.add(id);
       LOGGER.log(System.Logger.Level.WARNING, "Cache " + cache + ": " + message(id, cause), error);
     }
   }
@@ -81,7 +82,7 @@ public final class Problems {
         last != null
             && (last.subject.equals(subject) || env.nanoTime() - last.nanos >= RECOVERY_NANOS)
             && active.remove(id, last);
-    if (ended && logged.remove(id)) {
+    if (ended && loggedProblems.remove(id)) {
       LOGGER.log(System.Logger.Level.INFO, "Cache " + cache + " has recovered from " + kind);
     }
     return ended;

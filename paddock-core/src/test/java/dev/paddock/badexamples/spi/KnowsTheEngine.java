@@ -9,7 +9,7 @@ import java.time.Duration;
 
 final class KnowsTheEngine {
   Duration call() {
-    return Limits.maxWait(Duration.ZERO);
+    return Limits.checkMaxWait(Duration.ZERO);
   }
 
   Class<?> mention() {

@@ -34,7 +34,7 @@ final class ApplicationConnections extends Connections {
   }
 
   @Override
-  String name() {
+  String serverName() {
     return NAME;
   }
 

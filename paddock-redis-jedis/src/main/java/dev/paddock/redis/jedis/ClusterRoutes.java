@@ -39,7 +39,7 @@ final class ClusterRoutes implements Routes {
   private final StoreContext context;
   private final Target target;
   private final String description;
-  private final boolean sharded;
+  private final boolean shardedPubSub;
   private final TopologyRefresh topologyRefresh;
   private final ClusterSubscriptions subscriptions;
 
@@ -79,10 +79,10 @@ final class ClusterRoutes implements Routes {
     if (check == null) {
       throw failed == null ? failures.notACluster() : failed;
     }
-    this.sharded = check.isAtLeastVersion7();
+    this.shardedPubSub = check.isAtLeastVersion7();
     this.topologyRefresh =
         TopologyRefresh.blocking(context.environment(), context.workers()::run, this::refreshSlots);
-    this.subscriptions = new ClusterSubscriptions(context, sharded, this);
+    this.subscriptions = new ClusterSubscriptions(context, shardedPubSub, this);
     this.unshardedSubscriptions = new ClusterSubscriptions(context, false, this);
   }
 
@@ -198,7 +198,7 @@ final class ClusterRoutes implements Routes {
     return new NonReconnectingConnection(address, context.withTimeouts(target.config()));
   }
 
-  boolean isPrimary(Node node) {
+  boolean ownsSlots(Node node) {
     for (Node primary : primaryBySlot) {
       if (primary == node) {
         return true;
@@ -230,7 +230,7 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public boolean isAtLeastVersion7() {
-    return sharded;
+    return shardedPubSub;
   }
 
   @Override

@@ -46,7 +46,7 @@ final class ClusterSubscriptions {
   void topologyChanged() {
     subscriptionsByNode.forEach(
         (node, channels) -> {
-          if (!routes.isPrimary(node) && subscriptionsByNode.remove(node, channels)) {
+          if (!routes.ownsSlots(node) && subscriptionsByNode.remove(node, channels)) {
             channels.close();
           }
         });

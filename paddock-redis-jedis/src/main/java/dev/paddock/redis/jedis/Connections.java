@@ -31,7 +31,7 @@ abstract class Connections {
 
   abstract HostAndPort address();
 
-  abstract String name();
+  abstract String serverName();
 
   abstract Pool<Connection> pool();
 

@@ -49,17 +49,17 @@ public final class JedisStore implements StoreFactory {
   public static final int THREADS_MAX_DEFAULT = 16;
 
   private final @Nullable Target target;
-  private final @Nullable Pool<Connection> client;
+  private final @Nullable Pool<Connection> applicationPool;
   private final int connectionsMax;
   private final int threadsMax;
 
   private JedisStore(
       @Nullable Target target,
-      @Nullable Pool<Connection> client,
+      @Nullable Pool<Connection> applicationPool,
       int connectionsMax,
       int threadsMax) {
     this.target = target;
-    this.client = client;
+    this.applicationPool = applicationPool;
     this.connectionsMax = connectionsMax;
     this.threadsMax = threadsMax;
   }
@@ -82,7 +82,7 @@ public final class JedisStore implements StoreFactory {
    * @throws IllegalArgumentException if the limit is less than 1
    */
   public JedisStore connectionsMax(int limit) {
-    return new JedisStore(target, client, atLeastOne("connectionsMax", limit), threadsMax);
+    return new JedisStore(target, applicationPool, atLeastOne("connectionsMax", limit), threadsMax);
   }
 
   /**
@@ -94,7 +94,7 @@ public final class JedisStore implements StoreFactory {
    * @throws IllegalArgumentException if the limit is less than 1
    */
   public JedisStore threadsMax(int limit) {
-    return new JedisStore(target, client, connectionsMax, atLeastOne("threadsMax", limit));
+    return new JedisStore(target, applicationPool, connectionsMax, atLeastOne("threadsMax", limit));
   }
 
   private static int atLeastOne(String option, int limit) {
@@ -125,7 +125,7 @@ public final class JedisStore implements StoreFactory {
   private <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
     long start = environment.nanoTime();
     JedisTransport transport = openTransport(environment, options);
-    return opener.openOrClose(
+    return opener.openOrCloseTransport(
         transport,
         toString(),
         environment,
@@ -200,14 +200,14 @@ public final class JedisStore implements StoreFactory {
   }
 
   private Routes connectRoutes(StoreContext context, OpenFailures failures) {
-    if (client != null) {
-      try (Connection probe = client.getResource()) {
+    if (applicationPool != null) {
+      try (Connection probe = applicationPool.getResource()) {
         if (checkServer(probe, failures).cluster()) {
           throw failures.unexpectedCluster(
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
       }
-      return new StandaloneRoutes(context, new ApplicationConnections(context, client));
+      return new StandaloneRoutes(context, new ApplicationConnections(context, applicationPool));
     }
     Target to = requireNonNull(target);
     if (to.primaryName() != null) {

@@ -143,7 +143,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return router.send(key, command(key, Command.TIME, mode -> new byte[0][], Replies::micros));
+    return router.send(key, command(key, Command.TIME, mode -> new byte[0][], Replies::timeMicros));
   }
 
   private static <T extends @Nullable Object> Router.Command<Node, T> command(

@@ -6,13 +6,13 @@ package dev.paddock.redis.jedis;
 
 /** Rejects Jedis versions below 6.0, such as those that Spring Boot provides before 3.5. */
 final class JedisVersion {
-  private static final String ADDED_IN_6_0 = "redis.clients.jedis.SslOptions";
+  private static final String CLASS_ADDED_IN_6_0 = "redis.clients.jedis.SslOptions";
 
   private JedisVersion() {}
 
   static void requireSupported() {
     try {
-      Class.forName(ADDED_IN_6_0, false, JedisVersion.class.getClassLoader());
+      Class.forName(CLASS_ADDED_IN_6_0, false, JedisVersion.class.getClassLoader());
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(
           "Paddock needs Jedis 6.0 or later to open its own connections. Upgrade"

@@ -55,7 +55,7 @@ final class Node {
   private final Duration timeout;
   private final List<Pipeline> pipelines = new ArrayList<>();
 
-  private final AtomicLong failingSince = new AtomicLong(NOT_FAILING);
+  private final AtomicLong failingSinceNanos = new AtomicLong(NOT_FAILING);
   private final AtomicBoolean probing = new AtomicBoolean();
   private final AtomicBoolean growingPool = new AtomicBoolean();
   private volatile long nextProbeNanos;
@@ -81,7 +81,7 @@ final class Node {
   }
 
   String name() {
-    return connections.name();
+    return connections.serverName();
   }
 
   Connections connections() {
@@ -109,7 +109,7 @@ final class Node {
    * connections are busy and the pool has room, opens another in the background.
    */
   @Nullable Connection tryBorrowIdle() {
-    if (failingSince.get() != NOT_FAILING) {
+    if (failingSinceNanos.get() != NOT_FAILING) {
       return null;
     }
     Pool<Connection> pool = connections.pool();
@@ -144,7 +144,7 @@ final class Node {
    * @throws StoreException if no connection is available; nothing was sent
    */
   Connection borrow() {
-    long since = failingSince.get();
+    long since = failingSinceNanos.get();
     boolean probe =
         since != NOT_FAILING && !shouldKeepWaiting() && connections.pool().getNumIdle() == 0;
     if (probe
@@ -154,7 +154,7 @@ final class Node {
     }
     try {
       Connection connection = connections.borrow(timeout);
-      if (since != NOT_FAILING && failingSince.compareAndSet(since, NOT_FAILING)) {
+      if (since != NOT_FAILING && failingSinceNanos.compareAndSet(since, NOT_FAILING)) {
         identity = new Object();
       }
       if (mustResubscribe) {
@@ -176,7 +176,7 @@ final class Node {
       // On a certificate error, mark the node as down immediately. Retrying cannot fix it, and
       // would hide the cause behind a timeout.
       boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
-      failingSince.compareAndSet(NOT_FAILING, lasting ? now - timeout.toNanos() : now);
+      failingSinceNanos.compareAndSet(NOT_FAILING, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
       throw notSentException(why, secrets.unlessItContainsPassword(e));
     } finally {
@@ -188,7 +188,7 @@ final class Node {
 
   /** Returns whether the server has been unreachable or silent for less than a command timeout. */
   boolean shouldKeepWaiting() {
-    long since = failingSince.get();
+    long since = failingSinceNanos.get();
     return (since == NOT_FAILING ? connections.silentNanos() : environment.nanoTime() - since)
         < timeout.toNanos();
   }

@@ -39,8 +39,8 @@ final class OwnConnections extends Connections {
     this.config = context.withTimeouts(config);
     this.newConnectionCheck = newConnectionCheck;
     ConnectionPoolConfig limits = new ConnectionPoolConfig();
-    limits.setMaxTotal(context.connectionsMax());
-    limits.setMaxIdle(context.connectionsMax());
+    limits.setMaxTotal(context.maxConnectionsPerServer());
+    limits.setMaxIdle(context.maxConnectionsPerServer());
     limits.setJmxEnabled(false);
     this.pool = new Pool<>(limits, new Factory());
   }
@@ -51,7 +51,7 @@ final class OwnConnections extends Connections {
   }
 
   @Override
-  String name() {
+  String serverName() {
     return RedisUriText.address(address.getHost(), address.getPort());
   }
 

@@ -46,7 +46,7 @@ final class SentinelRoutes implements Routes {
 
   private static final long NEVER = Long.MIN_VALUE;
 
-  private final AtomicLong replicaSince = new AtomicLong(NEVER);
+  private final AtomicLong replicaSeenSinceNanos = new AtomicLong(NEVER);
   private final StoreContext context;
   private final Target target;
   private final Subscriptions subscriptions;
@@ -123,10 +123,10 @@ final class SentinelRoutes implements Routes {
   private void checkRole(Connection connection) {
     try {
       requirePrimary(connection);
-      replicaSince.set(NEVER);
+      replicaSeenSinceNanos.set(NEVER);
     } catch (StoreException replica) {
       long now = context.environment().nanoTime();
-      long since = replicaSince.compareAndExchange(NEVER, now);
+      long since = replicaSeenSinceNanos.compareAndExchange(NEVER, now);
       if (since == NEVER || now - since < SENTINEL_LAG_NANOS) {
         throw replica;
       }
@@ -153,7 +153,7 @@ final class SentinelRoutes implements Routes {
         new NonReconnectingConnection(address, context.withTimeouts(target.config()))) {
       requirePrimary(probe);
     }
-    replicaSince.set(NEVER);
+    replicaSeenSinceNanos.set(NEVER);
     Node next = newNode(address);
     Node former;
     lock.lock();

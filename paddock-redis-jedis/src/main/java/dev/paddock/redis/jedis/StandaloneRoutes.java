@@ -18,7 +18,7 @@ final class StandaloneRoutes implements Routes {
     this.node = new Node(context, connections, this);
     this.subscriptions =
         context.newSubscriptions(
-            false, "Redis at " + connections.name(), connections::openForPubSub);
+            false, "Redis at " + connections.serverName(), connections::openForPubSub);
   }
 
   @Override

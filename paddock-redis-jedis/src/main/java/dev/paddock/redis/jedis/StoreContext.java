@@ -21,7 +21,7 @@ record StoreContext(
     Workers workers,
     StoreOptions options,
     Secrets secrets,
-    int connectionsMax) {
+    int maxConnectionsPerServer) {
   private static final long MIN_CONNECT_TIMEOUT_MILLIS = 1_000;
 
   int commandTimeoutMillis() {

@@ -139,7 +139,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
       server.restart();
     }
     until(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
-    assertThat(counter()).isEqualTo("0");
+    assertThat(readCounter()).isEqualTo("0");
     until(() -> transport.pendingCount() == 0);
   }
 

@@ -61,7 +61,7 @@ final class BackgroundConnectTransport implements RedisTransport {
     if (!tried) {
       return opener.startIfDeferred().thenCompose(ended -> send(command));
     }
-    Throwable why = opener.failure();
+    Throwable why = opener.lastFailure();
     return CompletableFuture.failedFuture(
         new StoreException(
             opener.isClosed()

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class BulkListOutput extends CommandOutput<byte[], byte[], List<byte[]>> {
   private static final byte[] NOTHING = new byte[0];
 
-  private boolean sized;
+  private boolean listAllocated;
 
   BulkListOutput() {
     super(ByteArrayCodec.INSTANCE, new ArrayList<>(0));
@@ -27,9 +27,9 @@ final class BulkListOutput extends CommandOutput<byte[], byte[], List<byte[]>> {
 
   @Override
   public void multi(int count) {
-    if (!sized && count > 0) {
+    if (!listAllocated && count > 0) {
       output = new ArrayList<>(count);
-      sized = true;
+      listAllocated = true;
     }
   }
 

@@ -66,7 +66,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
 
   private final Owner owner;
   private volatile boolean encoded;
-  private boolean asking;
+  private boolean needsAsking;
 
   @SuppressWarnings("UnusedVariable") // accessed through the OPEN VarHandle
   private volatile boolean open = true;
@@ -105,11 +105,11 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
 
   /** Marks the command to be preceded by ASKING. Must be called before it is sent. */
   void prependAsking() {
-    asking = true;
+    needsAsking = true;
   }
 
   boolean needsAsking() {
-    return asking;
+    return needsAsking;
   }
 
   @Override

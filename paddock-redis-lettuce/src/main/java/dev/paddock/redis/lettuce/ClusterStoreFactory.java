@@ -80,7 +80,7 @@ final class ClusterStoreFactory implements StoreFactory {
   <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
     long start = environment.nanoTime();
     ClusterTransport transport = openTransport(environment, options);
-    return opener.openOrClose(
+    return opener.openOrCloseTransport(
         transport,
         describeCluster(),
         environment,

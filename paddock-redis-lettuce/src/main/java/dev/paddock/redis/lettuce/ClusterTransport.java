@@ -290,7 +290,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return subscriptions;
   }
 
-  int backingOffCount() {
+  int pendingRetryCount() {
     return router.backingOffCount();
   }
 

@@ -79,7 +79,7 @@ public final class LettuceClients {
    * @throws IllegalArgumentException if the URI names no host
    */
   public LeaseStoreFactory leases(RedisURI uri) {
-    return primaryFactory(uri, ReadFrom.UPSTREAM).leases(0);
+    return primaryFactory(uri, ReadFrom.UPSTREAM).leaseStoreFactory(0);
   }
 
   /**

@@ -13,7 +13,7 @@ enum LettuceErrors implements OpenFailures.ClientErrors {
   INSTANCE;
 
   @Override
-  public boolean isReply(Throwable error) {
+  public boolean isErrorReply(Throwable error) {
     return error instanceof RedisCommandExecutionException;
   }
 

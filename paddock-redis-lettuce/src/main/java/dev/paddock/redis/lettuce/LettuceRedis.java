@@ -183,7 +183,7 @@ public final class LettuceRedis {
       throw new IllegalArgumentException(
           "a cluster is read only from its primaries: leave out readFrom");
     }
-    return new ClusterStoreFactory(null, RedisUris.parseAll(uri));
+    return new ClusterStoreFactory(null, RedisUris.parseSeedList(uri));
   }
 
   /**
@@ -197,7 +197,7 @@ public final class LettuceRedis {
    */
   public static LeaseStoreFactory leases(String uri) {
     return RedisUriText.isSeedList(uri)
-        ? new ClusterStoreFactory(null, RedisUris.parseAll(uri)).leases(0)
+        ? new ClusterStoreFactory(null, RedisUris.parseSeedList(uri)).leases(0)
         : leases(RedisUris.parse(uri));
   }
 
@@ -209,7 +209,8 @@ public final class LettuceRedis {
    * @throws IllegalArgumentException if the URI names no host
    */
   public static LeaseStoreFactory leases(RedisURI uri) {
-    return new LettuceStoreFactory(null, RedisUris.validatedCopy(uri), ReadFrom.UPSTREAM).leases(0);
+    return new LettuceStoreFactory(null, RedisUris.validatedCopy(uri), ReadFrom.UPSTREAM)
+        .leaseStoreFactory(0);
   }
 
   /**
@@ -231,7 +232,8 @@ public final class LettuceRedis {
     if (RedisUriText.isSeedList(uri)) {
       throw new IllegalArgumentException("leases on a Redis Cluster can't wait for replicas");
     }
-    return new LettuceStoreFactory(null, RedisUris.parse(uri), ReadFrom.UPSTREAM).leases(replicas);
+    return new LettuceStoreFactory(null, RedisUris.parse(uri), ReadFrom.UPSTREAM)
+        .leaseStoreFactory(replicas);
   }
 
   /**
@@ -246,7 +248,7 @@ public final class LettuceRedis {
     requireNonNull(client, "client");
     requireReconnect(client.getOptions());
     return new LettuceStoreFactory(client, RedisUris.validatedCopy(uri), ReadFrom.UPSTREAM)
-        .leases(0);
+        .leaseStoreFactory(0);
   }
 
   /**

@@ -123,20 +123,20 @@ public final class LettuceRedlock implements LeaseStoreFactory {
               () -> connector.openTransport(environment, options),
               onClosed);
       transport.startConnecting();
-      nodes.add(new RedlockNode(name(uri), transport));
+      nodes.add(new RedlockNode(serverName(uri), transport));
     }
     return nodes;
   }
 
   /** Returns a server's name, including its database, since each database has its own keys. */
-  private static String name(RedisURI uri) {
+  private static String serverName(RedisURI uri) {
     return RedisUris.address(uri) + (uri.getDatabase() == 0 ? "" : "/" + uri.getDatabase());
   }
 
   @Override
   public String toString() {
     return uris.stream()
-        .map(LettuceRedlock::name)
+        .map(LettuceRedlock::serverName)
         .collect(Collectors.joining(",", "LettuceRedlock[", "]"));
   }
 }

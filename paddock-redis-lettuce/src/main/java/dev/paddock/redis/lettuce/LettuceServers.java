@@ -79,7 +79,9 @@ public final class LettuceServers implements AutoCloseable {
     if (RedisUriText.hasRedlockScheme(requireNonNull(uri, "uri"))) {
       return RedisUris.parseRedlock(uri);
     }
-    return RedisUriText.isSeedList(uri) ? RedisUris.parseAll(uri) : List.of(RedisUris.parse(uri));
+    return RedisUriText.isSeedList(uri)
+        ? RedisUris.parseSeedList(uri)
+        : List.of(RedisUris.parse(uri));
   }
 
   /**

@@ -67,7 +67,7 @@ final class LettuceStoreFactory implements StoreFactory {
   }
 
   /** Returns a factory of lock stores that wait for replicas to acknowledge each lease. */
-  LeaseStoreFactory leases(int replicas) {
+  LeaseStoreFactory leaseStoreFactory(int replicas) {
     return (environment, options) ->
         open(
             environment,
@@ -87,7 +87,7 @@ final class LettuceStoreFactory implements StoreFactory {
               StoreOpener.withRemainingConnectTimeout(environment, start, options),
               opener);
     }
-    return opener.openOrClose(
+    return opener.openOrCloseTransport(
         transport,
         "Redis at " + RedisUris.address(uri),
         environment,
@@ -155,7 +155,7 @@ final class LettuceStoreFactory implements StoreFactory {
                 + " or LettuceRedis.connect");
       }
       if (server.cluster() && readFrom != ReadFrom.UPSTREAM) {
-        throw failures.unsuitable(
+        throw failures.unsuitableServer(
             " is a node of a cluster, whose values are read from its primaries: leave out readFrom");
       }
       if (!server.cluster()) {
@@ -214,7 +214,7 @@ final class LettuceStoreFactory implements StoreFactory {
     StatefulRedisMasterReplicaConnection<byte[], byte[]> connection =
         awaitConnection(connecting, environment, deadline);
     connection.setReadFrom(readFrom);
-    transport.readFrom(connection, options.commandTimeout().dividedBy(2).toNanos());
+    transport.enableReplicaReads(connection, options.commandTimeout().dividedBy(2).toNanos());
   }
 
   static <C extends StatefulConnection<byte[], byte[]>> C awaitConnection(

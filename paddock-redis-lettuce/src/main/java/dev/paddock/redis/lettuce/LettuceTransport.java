@@ -97,11 +97,11 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     },
                     () -> {}));
     this.policy = new ConnectionPolicy(environment);
-    primary.serve(link, subscriptions::reconnect);
+    primary.startReportingTo(link, subscriptions::reconnect);
   }
 
   /** Sends later reads through a master/replica connection, which closes with this transport. */
-  void readFrom(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
+  void enableReplicaReads(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
     replicas = new ReplicaReads(environment, source, link, timeoutNanos);
   }
 

@@ -6,13 +6,14 @@ package dev.paddock.redis.lettuce;
 
 /** Rejects Lettuce versions below 6.6, such as those that Spring Boot provides before 3.5. */
 final class LettuceVersion {
-  private static final String ADDED_IN_6_6 = "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
+  private static final String CLASS_ADDED_IN_6_6 =
+      "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 
   private LettuceVersion() {}
 
   static void requireSupported() {
     try {
-      Class.forName(ADDED_IN_6_6, false, LettuceVersion.class.getClassLoader());
+      Class.forName(CLASS_ADDED_IN_6_6, false, LettuceVersion.class.getClassLoader());
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(
           "Paddock needs Lettuce 6.6 or later to open its own connections. Upgrade lettuce-core, or"

@@ -88,7 +88,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private volatile State state = State.UP;
   private Deque<Call<?>> backlog = new ArrayDeque<>(); // guarded by lock
   private Environment.@Nullable Timer graceTimer; // guarded by lock
-  private long disconnects; // guarded by lock
+  private long disconnectCount; // guarded by lock
   private boolean draining; // guarded by lock
   private boolean progressCheckScheduled; // guarded by lock
   private volatile boolean hasBacklog; // written under lock
@@ -290,7 +290,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     try {
       if (state == State.UP) {
         state = State.RECONNECTING;
-        long disconnect = ++disconnects;
+        long disconnect = ++disconnectCount;
         graceTimer = schedule(() -> endGracePeriod(disconnect), graceNanos);
       }
     } finally {
@@ -312,7 +312,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     lock.lock();
     try {
       // Ignore a timer from an earlier disconnect that was not cancelled in time.
-      if (state != State.RECONNECTING || disconnect != disconnects) {
+      if (state != State.RECONNECTING || disconnect != disconnectCount) {
         return;
       }
       late = transitionTo(State.DOWN);

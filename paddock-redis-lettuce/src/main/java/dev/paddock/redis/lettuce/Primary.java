@@ -15,14 +15,14 @@ interface Primary {
   StatefulRedisConnection<byte[], byte[]> connection();
 
   /** Starts reporting the connection's state to the link, and failovers to {@code onMoved}. */
-  void serve(Link link, Runnable onMoved);
+  void startReportingTo(Link link, Runnable onMoved);
 
   CompletableFuture<?> close();
 
   record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override
-    public void serve(Link link, Runnable onMoved) {
+    public void startReportingTo(Link link, Runnable onMoved) {
       connection.addListener(link);
     }
 

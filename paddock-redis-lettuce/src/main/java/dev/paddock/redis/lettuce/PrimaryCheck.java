@@ -34,7 +34,7 @@ final class PrimaryCheck {
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
   /** Counts connects, disconnects and ROLE results. A check is abandoned if this changes. */
-  private final AtomicLong generation = new AtomicLong();
+  private final AtomicLong eventCount = new AtomicLong();
 
   /** Creates a check that waits {@code timeoutNanos} for ROLE. {@code sendRole} may throw. */
   PrimaryCheck(
@@ -49,22 +49,22 @@ final class PrimaryCheck {
   }
 
   void onConnected() {
-    checkRole(generation.incrementAndGet(), 0);
+    checkRole(eventCount.incrementAndGet(), 0);
   }
 
   void onDisconnected() {
-    generation.incrementAndGet();
+    eventCount.incrementAndGet();
     link.onDisconnected();
   }
 
   /** Lets commands through without sending ROLE, because the caller has checked the role. */
   void markVerified() {
-    generation.incrementAndGet();
+    eventCount.incrementAndGet();
     link.onConnected();
   }
 
   private void checkRole(long startGeneration, int retries) {
-    if (generation.get() != startGeneration) {
+    if (eventCount.get() != startGeneration) {
       return;
     }
     Environment.Timer timer =
@@ -83,7 +83,7 @@ final class PrimaryCheck {
   }
 
   private void onResult(long startGeneration, boolean replica, int retries) {
-    if (!generation.compareAndSet(startGeneration, startGeneration + 1)) {
+    if (!eventCount.compareAndSet(startGeneration, startGeneration + 1)) {
       return;
     }
     if (replica && retries < MAX_RETRIES) {

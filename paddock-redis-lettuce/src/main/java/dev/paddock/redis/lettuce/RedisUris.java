@@ -104,7 +104,7 @@ final class RedisUris {
   }
 
   /** Reads {@code redis://user:password@host:6379,host:6379}: one URI for each host. */
-  static List<RedisURI> parseAll(String text) {
+  static List<RedisURI> parseSeedList(String text) {
     return uriPerHost(RedisAddress.parse(text));
   }
 

@@ -18,7 +18,7 @@ final class ReplicaReads implements Call.Owner {
   /** The maximum number of pending replica reads. Further reads go straight to the primary. */
   static final int MAX_PENDING = 1_000;
 
-  private static final long SKIP_AFTER_TIMEOUT_NANOS = 1_000_000_000;
+  private static final long REPLICA_BACKOFF_NANOS = 1_000_000_000;
 
   private final Environment environment;
   private final StatefulConnection<byte[], byte[]> connection;
@@ -27,7 +27,7 @@ final class ReplicaReads implements Call.Owner {
   private final AtomicInteger pending = new AtomicInteger();
 
   /** The nanoTime of the last replica timeout. It starts so old that replicas are not skipped. */
-  private volatile long timedOutAt;
+  private volatile long lastTimeoutNanos;
 
   /**
    * Creates a reader that owns the given connection.
@@ -44,12 +44,12 @@ final class ReplicaReads implements Call.Owner {
     this.connection = connection;
     this.link = link;
     this.timeoutNanos = timeoutNanos;
-    this.timedOutAt = environment.nanoTime() - SKIP_AFTER_TIMEOUT_NANOS;
+    this.lastTimeoutNanos = environment.nanoTime() - REPLICA_BACKOFF_NANOS;
   }
 
   /** Sends a read. The function creates a new call for each server that is tried. */
   <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
-    if (environment.nanoTime() - timedOutAt < SKIP_AFTER_TIMEOUT_NANOS) {
+    if (environment.nanoTime() - lastTimeoutNanos < REPLICA_BACKOFF_NANOS) {
       return link.send(command.apply(link));
     }
     if (pending.incrementAndGet() > MAX_PENDING) {
@@ -75,7 +75,7 @@ final class ReplicaReads implements Call.Owner {
     Environment.Timer timeout =
         environment.schedule(
             () -> {
-              timedOutAt = environment.nanoTime();
+              lastTimeoutNanos = environment.nanoTime();
               fallBack.run();
             },
             timeoutNanos);

@@ -120,7 +120,7 @@ final class SentinelPrimary implements Primary {
   }
 
   @Override
-  public void serve(Link link, Runnable onMoved) {
+  public void startReportingTo(Link link, Runnable onMoved) {
     PrimaryCheck check =
         new PrimaryCheck(
             environment, link, commandTimeoutNanos, () -> sendRole(link, connection()));

@@ -43,7 +43,7 @@ final class Topology {
   Topology(
       Environment environment, RedisClusterClient client, Secrets secrets, Runnable onRefreshed) {
     // Refresh on the executor, because an application's client may block on DNS lookups.
-    this.refresh = new TopologyRefresh(environment, environment.executor(), this::read);
+    this.refresh = new TopologyRefresh(environment, environment.executor(), this::reloadPartitions);
     this.client = client;
     this.secrets = secrets;
     this.onRefreshed = onRefreshed;
@@ -88,7 +88,7 @@ final class Topology {
     }
   }
 
-  private CompletionStage<?> read() {
+  private CompletionStage<?> reloadPartitions() {
     if (closed) {
       return lastRefresh;
     }

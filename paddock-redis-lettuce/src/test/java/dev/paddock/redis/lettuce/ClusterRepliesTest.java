@@ -147,7 +147,7 @@ final class ClusterRepliesTest {
     answering(n -> n < 3 ? "-" + error + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(evals).hasValue(4);
-    assertThat(transport.backingOffCount()).isZero();
+    assertThat(transport.pendingRetryCount()).isZero();
   }
 
   @ParameterizedTest
@@ -159,7 +159,7 @@ final class ClusterRepliesTest {
     answeringTheImpatient(n -> "-" + error + "\r\n");
     assertThat(failure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals.get()).isGreaterThan(1);
-    assertThat(transport.backingOffCount()).isZero();
+    assertThat(transport.pendingRetryCount()).isZero();
   }
 
   @ParameterizedTest
@@ -265,9 +265,9 @@ final class ClusterRepliesTest {
   void close_withCommandsThatPause_endsThem() throws Exception {
     answering(n -> "-TRYAGAIN later\r\n");
     CompletableFuture<List<byte[]>> reply = eval();
-    until(() -> transport.backingOffCount() == 1);
+    until(() -> transport.pendingRetryCount() == 1);
     transport.close();
     assertThat(failure(reply)).isInstanceOf(StoreException.class).hasMessageContaining("closed");
-    assertThat(transport.backingOffCount()).isZero();
+    assertThat(transport.pendingRetryCount()).isZero();
   }
 }

@@ -258,13 +258,13 @@ final class ClusterTransportIT {
     migration.begin();
     migration.move(keys[1]);
     CompletableFuture<List<byte[]>> reply = transport.eval(COUNT, keys, NONE).toCompletableFuture();
-    until(() -> transport.backingOffCount() == 1);
+    until(() -> transport.pendingRetryCount() == 1);
     assertThat(reply).isNotDone();
     migration.moveAll();
 
     assertThat(text(get(reply).get(0))).isEqualTo("2");
     migration.finish();
-    assertThat(transport.backingOffCount()).isZero();
+    assertThat(transport.pendingRetryCount()).isZero();
   }
 
   @Test
@@ -279,7 +279,7 @@ final class ClusterTransportIT {
     assertThat(failure(transport.eval(COUNT, keys, NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("TRYAGAIN");
-    assertThat(transport.backingOffCount()).isZero();
+    assertThat(transport.pendingRetryCount()).isZero();
     migration.moveAll();
     migration.finish();
     assertThat(count(keys)).isEqualTo("2");

@@ -119,7 +119,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     }
 
     until(() -> works(transport.get(TEST_KEY)));
-    assertThat(counter()).isEqualTo("0");
+    assertThat(readCounter()).isEqualTo("0");
     assertThat(transport.link().pendingCount()).isZero();
   }
 
@@ -156,6 +156,6 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     for (CompletableFuture<List<byte[]>> reply : replies) {
       get(reply);
     }
-    assertThat(Integer.parseInt(counter())).isGreaterThanOrEqualTo(300);
+    assertThat(Integer.parseInt(readCounter())).isGreaterThanOrEqualTo(300);
   }
 }

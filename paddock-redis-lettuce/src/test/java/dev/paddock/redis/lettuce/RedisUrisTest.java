@@ -315,7 +315,7 @@ final class RedisUrisTest {
   void list_ofNodes_isOneUriForEach_withTheSameRest() {
     String text = "rediss://al:pa%2Css@one:7000,two,[::1]:7002/0?verifyPeer=NONE&clientName=a,b";
     assertThat(RedisUriText.isSeedList(text)).isTrue();
-    List<RedisURI> nodes = RedisUris.parseAll(text);
+    List<RedisURI> nodes = RedisUris.parseSeedList(text);
 
     assertThat(nodes)
         .extracting(RedisUris::address)

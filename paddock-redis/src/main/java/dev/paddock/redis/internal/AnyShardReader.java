@@ -45,7 +45,7 @@ public final class AnyShardReader {
    */
   public <T> CompletionStage<T> send(Function<byte[], CompletionStage<T>> command) {
     Request<T> request = new Request<>(command);
-    request.askNext();
+    request.askNextShard();
     return request.answer;
   }
 
@@ -57,20 +57,20 @@ public final class AnyShardReader {
   private final class Request<T> {
     final CompletableFuture<T> answer = new CompletableFuture<>();
     private final Function<byte[], CompletionStage<T>> command;
-    private final int first = preferredShard;
-    private final AtomicInteger asked = new AtomicInteger();
-    private final AtomicInteger failed = new AtomicInteger();
+    private final int firstShard = preferredShard;
+    private final AtomicInteger attemptCount = new AtomicInteger();
+    private final AtomicInteger failureCount = new AtomicInteger();
 
     Request(Function<byte[], CompletionStage<T>> command) {
       this.command = command;
     }
 
-    void askNext() {
-      int attempt = asked.getAndIncrement();
+    void askNextShard() {
+      int attempt = attemptCount.getAndIncrement();
       if (attempt >= keys.size() || answer.isDone()) {
         return;
       }
-      int shard = (first + attempt) % keys.size();
+      int shard = (firstShard + attempt) % keys.size();
       try {
         command
             .apply(keys.get(shard).getBytes(US_ASCII))
@@ -84,7 +84,7 @@ public final class AnyShardReader {
                   }
                 });
         if (attempt + 1 < keys.size() && !answer.isDone()) {
-          timer.accept(this::askNext, HEDGE_DELAY_NANOS);
+          timer.accept(this::askNextShard, HEDGE_DELAY_NANOS);
         }
       } catch (RuntimeException e) {
         answer.completeExceptionally(e);
@@ -92,10 +92,10 @@ public final class AnyShardReader {
     }
 
     private void onFailure(Throwable error) {
-      if (isNonRoutingError(error) || failed.incrementAndGet() == keys.size()) {
+      if (isNonRoutingError(error) || failureCount.incrementAndGet() == keys.size()) {
         answer.completeExceptionally(error);
       } else {
-        askNext();
+        askNextShard();
       }
     }
   }

@@ -18,11 +18,11 @@ public final class ConnectionPolicy {
   private static final int MAX_SILENT_TIMEOUTS = 5;
 
   private final Environment environment;
-  private final AtomicLong reconnectedAt;
+  private final AtomicLong lastReconnectNanos;
 
   public ConnectionPolicy(Environment environment) {
     this.environment = environment;
-    this.reconnectedAt = new AtomicLong(environment.nanoTime() - RECONNECT_INTERVAL_NANOS);
+    this.lastReconnectNanos = new AtomicLong(environment.nanoTime() - RECONNECT_INTERVAL_NANOS);
   }
 
   /**
@@ -47,8 +47,9 @@ public final class ConnectionPolicy {
    * and fail in the same way.
    */
   public boolean tryAcquireReconnectPermit() {
-    long before = reconnectedAt.get();
+    long before = lastReconnectNanos.get();
     long now = environment.nanoTime();
-    return now - before >= RECONNECT_INTERVAL_NANOS && reconnectedAt.compareAndSet(before, now);
+    return now - before >= RECONNECT_INTERVAL_NANOS
+        && lastReconnectNanos.compareAndSet(before, now);
   }
 }

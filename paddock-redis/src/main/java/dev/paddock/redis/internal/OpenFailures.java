@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
 public final class OpenFailures {
   /** Recognizes the exceptions of a client library. */
   public interface ClientErrors {
-    boolean isReply(Throwable error);
+    boolean isErrorReply(Throwable error);
 
     default boolean isTimeout(Throwable error) {
       return error instanceof SocketTimeoutException;
     }
   }
 
-  private static final String NO_CLUSTER =
+  private static final String NOT_A_CLUSTER_MESSAGE =
       " is a standalone server, not a cluster node: specify it alone, without a list";
-  private static final String NO_PRIMARY =
+  private static final String NO_PRIMARY_MESSAGE =
       "the Sentinels know no primary of that name: check the name, which follows '#' in a URI";
 
   private final String server;
@@ -56,20 +56,20 @@ public final class OpenFailures {
   }
 
   /** Creates the exception for an unsuitable server. {@code text} follows the server's name. */
-  public StoreException unsuitable(String text) {
+  public StoreException unsuitableServer(String text) {
     return new StoreException(server + text, null, false);
   }
 
   public StoreException unexpectedCluster(String remedy) {
-    return unsuitable(" is a node of a cluster, which a RedisClient can't use: " + remedy);
+    return unsuitableServer(" is a node of a cluster, which a RedisClient can't use: " + remedy);
   }
 
   public StoreException notACluster() {
-    return unsuitable(NO_CLUSTER);
+    return unsuitableServer(NOT_A_CLUSTER_MESSAGE);
   }
 
   public StoreException noPrimary() {
-    return new StoreException("can't open " + server + ": " + NO_PRIMARY, null, false);
+    return new StoreException("can't open " + server + ": " + NO_PRIMARY_MESSAGE, null, false);
   }
 
   /** Creates the exception for when all Sentinels fail, preferring an error reply as its cause. */
@@ -109,12 +109,12 @@ public final class OpenFailures {
   private String reason(List<Throwable> chain) {
     for (Throwable each : chain) {
       if (String.valueOf(each.getMessage()).contains("cluster support disabled")) {
-        return "it" + NO_CLUSTER;
+        return "it" + NOT_A_CLUSTER_MESSAGE;
       }
     }
 
     if (chain.stream().anyMatch(each -> messageContains(each, "Cannot provide redisAddress"))) {
-      return NO_PRIMARY;
+      return NO_PRIMARY_MESSAGE;
     }
     return chain.stream().anyMatch(each -> messageContains(each, "Redis Sentinel"))
         ? sentinelReason(chain)
@@ -135,7 +135,7 @@ public final class OpenFailures {
 
   private @Nullable String errorReply(List<Throwable> chain) {
     return chain.stream()
-        .filter(each -> clientErrors.isReply(each) || each instanceof RedisReplyException)
+        .filter(each -> clientErrors.isErrorReply(each) || each instanceof RedisReplyException)
         .findFirst()
         .map(each -> String.valueOf(each.getMessage()))
         .orElse(null);
@@ -152,7 +152,7 @@ public final class OpenFailures {
     }
     SSLException tls = Causes.first(chain, SSLException.class);
     if (tls != null) {
-      return tlsFailure(tls, secrets);
+      return describeTlsFailure(tls, secrets);
     }
     if (Causes.first(chain, UnknownHostException.class) != null
         || Causes.first(chain, UnresolvedAddressException.class) != null) {
@@ -192,10 +192,12 @@ public final class OpenFailures {
   public static String connectFailure(Throwable failed, Secrets secrets) {
     List<Throwable> chain = Causes.of(failed);
     SSLException tls = Causes.first(chain, SSLException.class);
-    return tls == null ? secrets.summary(chain.get(chain.size() - 1)) : tlsFailure(tls, secrets);
+    return tls == null
+        ? secrets.summary(chain.get(chain.size() - 1))
+        : describeTlsFailure(tls, secrets);
   }
 
-  private static String tlsFailure(SSLException failed, Secrets secrets) {
+  private static String describeTlsFailure(SSLException failed, Secrets secrets) {
     return "TLS failed ("
         + secrets.summary(failed)
         + "): check that the port speaks TLS, that the JVM's trust store knows the issuer of the"

@@ -42,7 +42,7 @@ public record RedisAddress(
   private static final Pattern URI_PARTS =
       Pattern.compile("([^/?#]*)([^?#]*)(?:\\?([^#]*))?(?:#(.*))?", Pattern.DOTALL);
   private static final Pattern NEEDS_ENCODING = Pattern.compile("[\\s\\p{Cntrl}\"<>\\\\^`{|}]");
-  private static final Set<String> PARAMETERS =
+  private static final Set<String> ALLOWED_PARAMETERS =
       Set.of("clientname", "libraryname", "libraryversion", "verifypeer");
 
   /** A host name or IP address (IPv6 in brackets), and a port. */
@@ -61,7 +61,7 @@ public record RedisAddress(
       throw malformed(
           "it does not begin with redis://, rediss://, redis-sentinel:// or rediss-sentinel://");
     }
-    RedisAddress address = read(RedisUriText.normalized(text));
+    RedisAddress address = parseNormalized(RedisUriText.normalized(text));
     if (address.primary == null && address.hosts.size() > 1 && address.database != 0) {
       throw malformed(CLUSTER_DATABASE_MESSAGE);
     }
@@ -72,10 +72,10 @@ public record RedisAddress(
     if (!RedisUriText.hasRedlockScheme(text)) {
       throw malformed("it does not begin with redlock:// or redlocks://");
     }
-    return read(RedisUriText.normalized(text));
+    return parseNormalized(RedisUriText.normalized(text));
   }
 
-  private static RedisAddress read(String uri) {
+  private static RedisAddress parseNormalized(String uri) {
     int slashes = uri.indexOf("://");
     String scheme = uri.substring(0, slashes).toLowerCase(Locale.ROOT);
     boolean sentinels = scheme.endsWith("-sentinel");
@@ -94,7 +94,8 @@ public record RedisAddress(
     }
     Map<String, String> parameters = parameters(parts.group(3), sentinels);
     String primary =
-        parameters.getOrDefault("sentinelmasterid", fragment == null ? null : decoded(fragment));
+        parameters.getOrDefault(
+            "sentinelmasterid", fragment == null ? null : percentDecode(fragment));
     if (sentinels && (primary == null || !primary.matches("[A-Za-z0-9._-]+"))) {
       throw malformed("the name of the primary after '#' is missing or malformed");
     }
@@ -105,11 +106,11 @@ public record RedisAddress(
     }
     String credentials = authority.substring(0, Math.max(0, at));
     int colon = credentials.indexOf(':');
-    String password = decoded(credentials.substring(colon + 1));
+    String password = percentDecode(credentials.substring(colon + 1));
     return new RedisAddress(
         List.copyOf(hosts),
         scheme.startsWith("rediss") || scheme.equals("redlocks"),
-        colon > 0 ? decoded(credentials.substring(0, colon)) : null,
+        colon > 0 ? percentDecode(credentials.substring(0, colon)) : null,
         password.isEmpty() ? null : password,
         path.length() > 1 ? Integer.parseInt(path.substring(1)) : 0,
         primary,
@@ -127,10 +128,10 @@ public record RedisAddress(
       if (name.equals("timeout")) {
         throw malformed("a timeout is set with connectTimeout and commandTimeout of Paddock");
       }
-      if (!PARAMETERS.contains(name) && !(sentinels && name.equals("sentinelmasterid"))) {
+      if (!ALLOWED_PARAMETERS.contains(name) && !(sentinels && name.equals("sentinelmasterid"))) {
         throw malformed("a parameter is neither clientName nor verifyPeer");
       }
-      parameters.put(name, decoded(parameter.substring(equals + 1)));
+      parameters.put(name, percentDecode(parameter.substring(equals + 1)));
     }
     return Map.copyOf(parameters);
   }
@@ -153,7 +154,7 @@ public record RedisAddress(
     return new Host(name, port);
   }
 
-  private static String decoded(String text) {
+  private static String percentDecode(String text) {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
     } catch (IllegalArgumentException e) {

@@ -88,14 +88,14 @@ public final class RedisUriText {
     String name = colon < 0 ? given : given.substring(0, colon);
     String secret = colon < 0 ? "" : given.substring(colon + 1);
     if (user != null && !user.isEmpty()) {
-      if (!name.isEmpty() && !name.equals(encoded(user))) {
+      if (!name.isEmpty() && !name.equals(percentEncode(user))) {
         throw new IllegalArgumentException(
             "a user is set both in the URI and separately: remove one");
       }
-      name = encoded(user);
+      name = percentEncode(user);
     }
     if (secret.isEmpty() && password != null) {
-      secret = encoded(password);
+      secret = percentEncode(password);
     }
     if (secret.isEmpty()) {
       if (name.isEmpty()) {
@@ -108,7 +108,7 @@ public final class RedisUriText {
     return text.substring(0, from) + name + ":" + secret + "@" + hosts;
   }
 
-  private static String encoded(String text) {
+  private static String percentEncode(String text) {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
@@ -116,10 +116,10 @@ public final class RedisUriText {
   public static boolean isSeedList(String text) {
     return isRedisUri(text)
         && !hasSentinelScheme(text)
-        && authority(normalized(text)).indexOf(',') >= 0;
+        && hostsAndPorts(normalized(text)).indexOf(',') >= 0;
   }
 
-  private static String authority(String text) {
+  private static String hostsAndPorts(String text) {
     int from = text.indexOf("://") + 3;
     return text.substring(Math.max(from, text.lastIndexOf('@') + 1), authorityEnd(text));
   }

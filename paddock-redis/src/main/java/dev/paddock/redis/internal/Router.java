@@ -101,7 +101,7 @@ public final class Router<N> {
   private final Environment environment;
   private final Servers<N> servers;
   private final long retryBudgetNanos;
-  private final Set<Attempt<?>> backingOff = ConcurrentHashMap.newKeySet();
+  private final Set<Attempt<?>> awaitingRetry = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   public Router(Environment environment, Servers<N> servers, long commandNanos) {
@@ -143,7 +143,7 @@ public final class Router<N> {
   private <T extends @Nullable Object> CompletionStage<T> start(
       int slot, Command<N, T> command, boolean splittable) {
     Attempt<T> attempt = new Attempt<>(slot, command, splittable);
-    attempt.route();
+    attempt.sendToPrimary();
     return attempt.result;
   }
 
@@ -200,13 +200,13 @@ public final class Router<N> {
   }
 
   public int backingOffCount() {
-    return backingOff.size();
+    return awaitingRetry.size();
   }
 
   /** Fails the commands that are waiting for their next try. */
   public void close() {
     closed = true;
-    backingOff.forEach(Attempt::abort);
+    awaitingRetry.forEach(Attempt::abort);
   }
 
   /** One command with its redirects and retries, which run one at a time and so need no lock. */
@@ -215,9 +215,9 @@ public final class Router<N> {
     private final int slot;
     private final Command<N, T> command;
     private final boolean callerRetriesPerKey;
-    private @Nullable Long deadline;
+    private @Nullable Long retryDeadlineNanos;
     private @Nullable StoreException unknownOutcome;
-    private int hops;
+    private int redirectCount;
     private long backoffNanos = MIN_BACKOFF_NANOS;
 
     Attempt(int slot, Command<N, T> command, boolean callerRetriesPerKey) {
@@ -226,8 +226,8 @@ public final class Router<N> {
       this.callerRetriesPerKey = callerRetriesPerKey;
     }
 
-    void route() {
-      hops = 0;
+    void sendToPrimary() {
+      redirectCount = 0;
       N primary = servers.primary(slot);
       if (primary == null) {
         servers.refresh();
@@ -261,9 +261,9 @@ public final class Router<N> {
       switch (reply.kind()) {
         case MOVED -> {
           servers.refresh();
-          follow(server, reply, Mode.PLAIN, error);
+          followRedirect(server, reply, Mode.PLAIN, error);
         }
-        case ASK -> follow(server, reply, Mode.ASKING, error);
+        case ASK -> followRedirect(server, reply, Mode.ASKING, error);
         case TRY_AGAIN -> {
           // After an ASK redirect on Redis 7 or later, resend with only the first key declared.
           // Otherwise back off, because one of the keys may still be on the old primary.
@@ -292,8 +292,8 @@ public final class Router<N> {
       }
     }
 
-    private void follow(N from, ClusterReply reply, Mode mode, RedisReplyException error) {
-      if (++hops > MAX_REDIRECTS || reply.port() == 0) {
+    private void followRedirect(N from, ClusterReply reply, Mode mode, RedisReplyException error) {
+      if (++redirectCount > MAX_REDIRECTS || reply.port() == 0) {
         backOff(error);
       } else {
         send(servers.redirectTarget(from, reply.host(), reply.port()), mode);
@@ -305,7 +305,7 @@ public final class Router<N> {
       if (error instanceof StoreException lost && lost.mayHaveHappened()) {
         unknownOutcome = lost;
       }
-      if (!closed && (hops > 0 || !server.equals(servers.primary(slot)))) {
+      if (!closed && (redirectCount > 0 || !server.equals(servers.primary(slot)))) {
         backOff(error);
       } else {
         fail(error);
@@ -314,16 +314,17 @@ public final class Router<N> {
 
     private void backOff(Throwable error) {
       long now = environment.nanoTime();
-      if (deadline == null) {
-        deadline = now + retryBudgetNanos;
+      if (retryDeadlineNanos == null) {
+        retryDeadlineNanos = now + retryBudgetNanos;
       }
       long delay = backoffNanos / 2 + Math.floorMod(environment.randomLong(), backoffNanos / 2);
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
-      if (now + delay - deadline >= 0 || backingOff.size() >= ConnectionPolicy.MAX_PENDING) {
+      if (now + delay - retryDeadlineNanos >= 0
+          || awaitingRetry.size() >= ConnectionPolicy.MAX_PENDING) {
         fail(error);
         return;
       }
-      backingOff.add(this);
+      awaitingRetry.add(this);
       if (closed) {
         abort();
         return;
@@ -331,8 +332,8 @@ public final class Router<N> {
       try {
         environment.schedule(
             () -> {
-              if (backingOff.remove(this)) {
-                route();
+              if (awaitingRetry.remove(this)) {
+                sendToPrimary();
               }
             },
             delay);
@@ -342,7 +343,7 @@ public final class Router<N> {
     }
 
     void abort() {
-      if (backingOff.remove(this)) {
+      if (awaitingRetry.remove(this)) {
         fail(new StoreException("not sent to Redis: the connection was closed", null, false));
       }
     }

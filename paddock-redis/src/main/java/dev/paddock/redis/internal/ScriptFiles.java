@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * define the names on every call.
  */
 public final class ScriptFiles {
-  private static final Pattern FIELD =
+  private static final Pattern FIELD_DEFINITION =
       Pattern.compile("local ([A-Z_]+) += \\{offset = +(\\d+), length = +(\\d+)}");
 
   /** Maps each field reference, such as {@code NOTE.first}, to its position as a Lua literal. */
@@ -30,13 +30,13 @@ public final class ScriptFiles {
   /**
    * The Lua functions that cache and lock scripts share. They replace the line "-- commands.lua".
    */
-  private static final String COMMANDS = resource("commands.lua");
+  private static final String SHARED_FUNCTIONS = resource("commands.lua");
 
   private ScriptFiles() {}
 
   /** Returns the text of a file, such as {@code fill.lua}, as the server gets it. */
   public static String read(String file) {
-    return withPositions(resource(file).replace("-- commands.lua\n", COMMANDS));
+    return withPositions(resource(file).replace("-- commands.lua\n", SHARED_FUNCTIONS));
   }
 
   /** Replaces field names with positions. Unknown names stay, so the script lint reports them. */
@@ -46,11 +46,11 @@ public final class ScriptFiles {
     // Scan by hand, because a regular expression over all scripts would slow down startup.
     for (int dot = source.indexOf('.'); dot >= 0; dot = source.indexOf('.', dot + 1)) {
       int start = dot;
-      while (isInName(source, start - 1)) {
+      while (isIdentifierChar(source, start - 1)) {
         start--;
       }
       int end = dot + 1;
-      while (isInName(source, end)) {
+      while (isIdentifierChar(source, end)) {
         end++;
       }
       String literal = POSITIONS.get(source.substring(start, end));
@@ -62,7 +62,7 @@ public final class ScriptFiles {
     return text.append(source.substring(copied)).toString();
   }
 
-  private static boolean isInName(String source, int index) {
+  private static boolean isIdentifierChar(String source, int index) {
     return index >= 0
         && index < source.length()
         && Character.isJavaIdentifierPart(source.charAt(index));
@@ -70,7 +70,7 @@ public final class ScriptFiles {
 
   private static Map<String, String> positions() {
     Map<String, String> positions = new HashMap<>();
-    Matcher field = FIELD.matcher(resource("lease_record.lua"));
+    Matcher field = FIELD_DEFINITION.matcher(resource("lease_record.lua"));
     while (field.find()) {
       String name = field.group(1);
       int offset = Integer.parseInt(field.group(2));

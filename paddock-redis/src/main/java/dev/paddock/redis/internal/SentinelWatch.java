@@ -59,7 +59,7 @@ public final class SentinelWatch {
     void close();
   }
 
-  private record Answer(Host primary, long epoch, long changeSequence) {}
+  private record Answer(Host primary, long configEpoch, long changeSequence) {}
 
   private final Environment environment;
   private final String primaryName;
@@ -74,7 +74,7 @@ public final class SentinelWatch {
   // Only tasks that run on `serial` access these fields and those of the pollers.
   private @Nullable Function<Host, CompletionStage<?>> switchPrimary;
   private @Nullable Host currentPrimary;
-  private @Nullable Host failedTarget;
+  private @Nullable Host lastFailedPrimary;
   private boolean switchingPrimary;
   private long answerChangeCount;
 
@@ -119,7 +119,8 @@ public final class SentinelWatch {
         .filter(each -> !each.answerExpired)
         .map(each -> each.answer)
         .filter(Objects::nonNull)
-        .max(Comparator.comparingLong(Answer::epoch).thenComparingLong(Answer::changeSequence))
+        .max(
+            Comparator.comparingLong(Answer::configEpoch).thenComparingLong(Answer::changeSequence))
         .map(Answer::primary)
         .orElse(null);
   }
@@ -148,7 +149,7 @@ public final class SentinelWatch {
     switchingPrimary = true;
     switchPrimary
         .apply(next)
-        .whenComplete((done, failure) -> run(() -> onSwitchResult(next, failure)));
+        .whenComplete((done, failure) -> runSerially(() -> onSwitchResult(next, failure)));
   }
 
   private void onSwitchResult(Host next, @Nullable Throwable failure) {
@@ -160,20 +161,20 @@ public final class SentinelWatch {
     if (failure == null) {
       log.log(Level.INFO, news + ", and Paddock has moved there");
       currentPrimary = next;
-      failedTarget = null;
+      lastFailedPrimary = null;
       switchingPrimary = false;
       return;
     }
     log.log(
-        next.equals(failedTarget) ? Level.DEBUG : Level.WARNING,
+        next.equals(lastFailedPrimary) ? Level.DEBUG : Level.WARNING,
         news
             + ", but Paddock can't move there yet: "
             + OpenFailures.connectFailure(failure, secrets));
-    failedTarget = next;
+    lastFailedPrimary = next;
     runLater(() -> switchingPrimary = false, POLL_NANOS);
   }
 
-  private void run(Runnable task) {
+  private void runSerially(Runnable task) {
     serial.execute(
         () -> {
           if (!closed) {
@@ -184,19 +185,19 @@ public final class SentinelWatch {
 
   private void runLater(Runnable task, long nanos) {
     try {
-      environment.schedule(() -> run(task), nanos);
+      environment.schedule(() -> runSerially(task), nanos);
     } catch (RejectedExecutionException closing) {
       closed = true;
     }
   }
 
-  private static @Nullable Host address(List<byte[]> reply) {
+  private static @Nullable Host parseAddress(List<byte[]> reply) {
     return reply.size() == 2
         ? new Host(text(reply.get(0)), Integer.parseInt(text(reply.get(1))))
         : null;
   }
 
-  private static long epoch(List<byte[]> fields) {
+  private static long parseConfigEpoch(List<byte[]> fields) {
     for (int i = 0; i + 1 < fields.size(); i += 2) {
       if (text(fields.get(i)).equals("config-epoch")) {
         return Long.parseLong(text(fields.get(i + 1)));
@@ -216,7 +217,7 @@ public final class SentinelWatch {
     @Nullable Answer answer;
     @Nullable Throwable failure;
     boolean failing;
-    long failingSince;
+    long failingSinceNanos;
     boolean answerExpired;
 
     Poller(Sentinel sentinel) {
@@ -229,8 +230,8 @@ public final class SentinelWatch {
       Answer known = failing ? null : answer;
       sentinel
           .ask("GET-MASTER-ADDR-BY-NAME", primaryName)
-          .thenCompose(reply -> withEpoch(address(reply), known))
-          .whenComplete((reported, failed) -> run(() -> onPollResult(reported, failed)));
+          .thenCompose(reply -> withEpoch(parseAddress(reply), known))
+          .whenComplete((reported, failed) -> runSerially(() -> onPollResult(reported, failed)));
     }
 
     /**
@@ -250,7 +251,7 @@ public final class SentinelWatch {
                   Completions.unwrap(failed) instanceof RedisReplyException
                       ? CompletableFuture.completedFuture(List.of())
                       : CompletableFuture.failedFuture(failed))
-          .thenApply(fields -> new Answer(primary, epoch(fields), 0));
+          .thenApply(fields -> new Answer(primary, parseConfigEpoch(fields), 0));
     }
 
     private void onPollResult(@Nullable Answer reported, @Nullable Throwable failed) {
@@ -279,7 +280,7 @@ public final class SentinelWatch {
                 ? answer.changeSequence()
                 : ++answerChangeCount;
       }
-      answer = new Answer(reported.primary(), reported.epoch(), change);
+      answer = new Answer(reported.primary(), reported.configEpoch(), change);
       if (answerExpired) {
         log.log(Level.INFO, "The Sentinel at " + sentinel.address() + " answers again");
       }
@@ -291,8 +292,8 @@ public final class SentinelWatch {
       long now = environment.nanoTime();
       if (!failing) {
         failing = true;
-        failingSince = now;
-      } else if (!answerExpired && now - failingSince >= ANSWER_TTL_NANOS) {
+        failingSinceNanos = now;
+      } else if (!answerExpired && now - failingSinceNanos >= ANSWER_TTL_NANOS) {
         answerExpired = true;
         log.log(
             Level.WARNING,

@@ -44,19 +44,19 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
   public static <E extends Exception> ServerCheck run(
       CommandRunner<E> console, OpenFailures failures) throws E {
     String info = replyOrErrorText(console, "INFO", "server");
-    ServerVersion version = ServerVersion.inInfo(info);
+    ServerVersion version = ServerVersion.parseInfo(info);
     if (version == null) {
       info = replyOrErrorText(console, "HELLO");
       Matcher field = Pattern.compile("(?:^|:)version:([^:]*)").matcher(info);
       version = field.find() ? ServerVersion.parse(field.group(1)) : null;
     }
     if (info.contains("mode:sentinel")) {
-      throw failures.unsuitable(
+      throw failures.unsuitableServer(
           " is a Sentinel, which keeps no data: configure it as one, with the name of the"
               + " primary that it watches, as in redis-sentinel://host:port/0#name");
     }
     if (version != null && version.major() < 4) {
-      throw failures.unsuitable(
+      throw failures.unsuitableServer(
           " is version "
               + version.text()
               + ", which lacks commands that Paddock needs: upgrade it");
@@ -75,17 +75,17 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
       }
     }
     if (reply.startsWith("ERR unknown command")) {
-      throw failures.unsuitable(" does not support EVAL: enable Lua scripting");
+      throw failures.unsuitableServer(" does not support EVAL: enable Lua scripting");
     }
     if (reply.startsWith("TIME ")) {
-      throw failures.unsuitable(
+      throw failures.unsuitableServer(
           " refuses TIME in scripts ("
               + reply.substring("TIME ".length())
               + "). Paddock needs the server's clock to expire leases and reject late writes:"
               + " grant TIME, or use a node-based deployment");
     }
     if (reply.equals("VERBATIM")) {
-      throw failures.unsuitable(
+      throw failures.unsuitableServer(
           " does not let scripts write after TIME: upgrade it, or set lua-replicate-commands yes");
     }
   }

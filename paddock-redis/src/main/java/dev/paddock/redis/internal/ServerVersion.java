@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServerVersion(String text, int major, int minor) {
 
-  private static final Pattern NUMBERS = Pattern.compile("^(\\d{1,9})\\.(\\d{1,9})");
-  private static final Pattern IN_INFO = Pattern.compile("(?m)^redis_version:([^\r\n]*)");
+  private static final Pattern MAJOR_MINOR = Pattern.compile("^(\\d{1,9})\\.(\\d{1,9})");
+  private static final Pattern VERSION_LINE = Pattern.compile("(?m)^redis_version:([^\r\n]*)");
 
   public static @Nullable ServerVersion parse(String text) {
-    Matcher numbers = NUMBERS.matcher(text);
+    Matcher numbers = MAJOR_MINOR.matcher(text);
     return numbers.find()
         ? new ServerVersion(
             text, Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2)))
         : null;
   }
 
-  public static @Nullable ServerVersion inInfo(String info) {
-    Matcher line = IN_INFO.matcher(info);
+  public static @Nullable ServerVersion parseInfo(String info) {
+    Matcher line = VERSION_LINE.matcher(info);
     return line.find() ? parse(line.group(1).trim()) : null;
   }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * very large replies are expected, the server therefore gets up to three extra timeouts.
  */
 public final class SilenceTracker {
-  private static final long BYTES_PER_TIMEOUT = 128L << 20;
+  private static final long BYTES_PER_EXTRA_TIMEOUT = 128L << 20;
   private static final int MAX_EXTRA_TIMEOUTS = 3;
 
   /** The assumed size of each MGET value, since the real size is not known in advance. */
@@ -25,16 +25,18 @@ public final class SilenceTracker {
 
   private final Environment environment;
   private final long timeoutNanos;
-  private final IntSupplier pending;
+  private final IntSupplier pendingCommands;
   private final AtomicLong expectedMgetBytes = new AtomicLong();
   private volatile long lastProgressNanos;
   private volatile int lastValueBytes;
 
-  /** Creates a tracker. {@code pending} supplies the number of commands that await a reply. */
-  public SilenceTracker(Environment environment, long timeoutNanos, IntSupplier pending) {
+  /**
+   * Creates a tracker. {@code pendingCommands} supplies the number of commands that await a reply.
+   */
+  public SilenceTracker(Environment environment, long timeoutNanos, IntSupplier pendingCommands) {
     this.environment = environment;
     this.timeoutNanos = timeoutNanos;
-    this.pending = pending;
+    this.pendingCommands = pendingCommands;
     this.lastProgressNanos = environment.nanoTime();
   }
 
@@ -52,7 +54,7 @@ public final class SilenceTracker {
   /** Allows extra time for a large MGET, until its reply arrives. */
   public void allowTimeForMget(int keys, CompletionStage<?> reply) {
     long bytes = keys * ASSUMED_VALUE_BYTES;
-    if (bytes < BYTES_PER_TIMEOUT) {
+    if (bytes < BYTES_PER_EXTRA_TIMEOUT) {
       return;
     }
     // Restart the silence timer, so that idle time before this MGET does not count.
@@ -63,8 +65,8 @@ public final class SilenceTracker {
   }
 
   public int extraTimeouts() {
-    long bytes = expectedMgetBytes.get() + (long) pending.getAsInt() * lastValueBytes;
-    return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_TIMEOUT);
+    long bytes = expectedMgetBytes.get() + (long) pendingCommands.getAsInt() * lastValueBytes;
+    return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_EXTRA_TIMEOUT);
   }
 
   /** Returns how long the server has been silent, minus the time allowed for large replies. */

@@ -64,7 +64,7 @@ public final class SlotSubscriptions<N> {
 
   /** Moves subscriptions to the current primaries of their slots. */
   public void topologyChanged() {
-    subscriptions.forEach(Subscription::followPrimary);
+    subscriptions.forEach(Subscription::resubscribeIfMoved);
   }
 
   public int size() {
@@ -86,7 +86,7 @@ public final class SlotSubscriptions<N> {
     // Guarded by the lock.
     private long attempts;
     private @Nullable N server;
-    private @Nullable HintSubscription current;
+    private @Nullable HintSubscription serverSubscription;
     private boolean ended;
     private long backoffNanos = MIN_BACKOFF_NANOS;
 
@@ -114,7 +114,7 @@ public final class SlotSubscriptions<N> {
         }
         attempt = ++attempts;
         server = primary;
-        current = null;
+        serverSubscription = null;
       } finally {
         lock.unlock();
       }
@@ -143,7 +143,7 @@ public final class SlotSubscriptions<N> {
       try {
         late = ended || attempt != attempts;
         if (!late) {
-          current = started;
+          serverSubscription = started;
         }
       } finally {
         lock.unlock();
@@ -179,7 +179,7 @@ public final class SlotSubscriptions<N> {
         if (ended || attempt != attempts) {
           return;
         }
-        current = null;
+        serverSubscription = null;
         ended = refused;
       } finally {
         lock.unlock();
@@ -225,7 +225,7 @@ public final class SlotSubscriptions<N> {
       }
     }
 
-    void followPrimary() {
+    void resubscribeIfMoved() {
       N primary = servers.primary(slot);
       if (primary == null) {
         return;
@@ -233,11 +233,11 @@ public final class SlotSubscriptions<N> {
       HintSubscription before;
       lock.lock();
       try {
-        if (ended || current == null || primary.equals(server)) {
+        if (ended || serverSubscription == null || primary.equals(server)) {
           return;
         }
-        before = current;
-        current = null;
+        before = serverSubscription;
+        serverSubscription = null;
         attempts++;
       } finally {
         lock.unlock();
@@ -257,8 +257,8 @@ public final class SlotSubscriptions<N> {
       lock.lock();
       try {
         ended = true;
-        last = current;
-        current = null;
+        last = serverSubscription;
+        serverSubscription = null;
       } finally {
         lock.unlock();
       }

@@ -15,7 +15,7 @@ import java.time.Duration;
 public interface StoreOpener<S> {
   S open(RedisTransport transport, Environment environment, StoreOptions options);
 
-  default S openOrClose(
+  default S openOrCloseTransport(
       RedisTransport transport, String server, Environment environment, StoreOptions options) {
     try {
       return open(transport, environment, options);

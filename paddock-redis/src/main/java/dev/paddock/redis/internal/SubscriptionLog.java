@@ -24,7 +24,7 @@ public final class SubscriptionLog {
   private final String server;
   private final Secrets secrets;
   private final OpenFailures.ClientErrors clientErrors;
-  private final Map<String, Long> warnedAt = new ConcurrentHashMap<>();
+  private final Map<String, Long> lastWarningNanos = new ConcurrentHashMap<>();
 
   /** Creates a log whose messages call the server by the given name, as in "Redis at host:6379". */
   public SubscriptionLog(
@@ -89,9 +89,9 @@ public final class SubscriptionLog {
 
   private Level rateLimitedLevel(String kind) {
     long now = environment.nanoTime();
-    Long last = warnedAt.putIfAbsent(kind, now);
+    Long last = lastWarningNanos.putIfAbsent(kind, now);
     return last == null
-            || (now - last >= WARNING_INTERVAL_NANOS && warnedAt.replace(kind, last, now))
+            || (now - last >= WARNING_INTERVAL_NANOS && lastWarningNanos.replace(kind, last, now))
         ? Level.WARNING
         : Level.DEBUG;
   }

@@ -60,7 +60,7 @@ public final class Subscriptions {
   private @Nullable Session session;
   private boolean backingOff;
   private long backoffNanos = BACKOFF_MIN_NANOS;
-  private boolean unreachable;
+  private boolean lastConnectFailed;
   private int consecutiveFailures;
   private boolean closed;
 
@@ -81,9 +81,10 @@ public final class Subscriptions {
     boolean ended;
     synchronized (lock) {
       ended = closed;
-      subscription = new Subscription(closed ? new Topic(channel) : topic(channel), listener);
+      subscription =
+          new Subscription(closed ? new Topic(channel) : getOrCreateTopic(channel), listener);
       subscription.topic.listeners.add(subscription);
-      hopeless = (backingOff && unreachable) || subscription.topic.state == State.REFUSED;
+      hopeless = (backingOff && lastConnectFailed) || subscription.topic.state == State.REFUSED;
     }
     if (ended) {
       subscription.notifyEnded(false);
@@ -104,7 +105,7 @@ public final class Subscriptions {
     return subscription;
   }
 
-  private Topic topic(byte[] channel) {
+  private Topic getOrCreateTopic(byte[] channel) {
     byte[] own = channel.clone();
     return topics.computeIfAbsent(ByteBuffer.wrap(own), key -> new Topic(own));
   }
@@ -193,7 +194,7 @@ public final class Subscriptions {
     synchronized (lock) {
       current = isConnected() ? session : null;
       if (session != null) {
-        session.outdated = true;
+        session.reconnectRequested = true;
       }
     }
     if (current != null) {
@@ -286,7 +287,7 @@ public final class Subscriptions {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
     long openedNanos;
-    boolean outdated;
+    boolean reconnectRequested;
 
     @Override
     public void opened(PubSubConnection opened) {
@@ -294,7 +295,7 @@ public final class Subscriptions {
       boolean replace;
       synchronized (lock) {
         current = equals(session);
-        replace = outdated;
+        replace = reconnectRequested;
         if (current) {
           connection = opened;
           openedNanos = environment.nanoTime();
@@ -326,7 +327,7 @@ public final class Subscriptions {
         if (!equals(session)) {
           return;
         }
-        topic = topic(channel);
+        topic = getOrCreateTopic(channel);
         if (subscribed) {
           topic.state = State.SUBSCRIBED;
           topic.wasConfirmed = true;
@@ -399,7 +400,7 @@ public final class Subscriptions {
         }
         session = null;
         lost = connection;
-        unreachable = lost == null;
+        lastConnectFailed = lost == null;
         if (lost != null && environment.nanoTime() - openedNanos >= STABLE_CONNECTION_NANOS) {
           backoffNanos = BACKOFF_MIN_NANOS;
         }

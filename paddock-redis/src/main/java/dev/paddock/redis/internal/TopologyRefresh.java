@@ -21,15 +21,15 @@ public final class TopologyRefresh {
 
   private final Environment environment;
   private final Executor executor;
-  private final Supplier<CompletionStage<?>> read;
+  private final Supplier<CompletionStage<?>> topologyReader;
   private final AtomicInteger requests = new AtomicInteger();
 
   /** Creates an instance. {@code read} starts on the executor and must report its own failures. */
   public TopologyRefresh(
-      Environment environment, Executor executor, Supplier<CompletionStage<?>> read) {
+      Environment environment, Executor executor, Supplier<CompletionStage<?>> topologyReader) {
     this.environment = environment;
     this.executor = executor;
-    this.read = read;
+    this.topologyReader = topologyReader;
   }
 
   public static TopologyRefresh blocking(
@@ -57,7 +57,7 @@ public final class TopologyRefresh {
   private void run() {
     requests.set(1);
     try {
-      read.get().whenComplete((result, error) -> pause());
+      topologyReader.get().whenComplete((result, error) -> pause());
     } catch (RuntimeException e) {
       pause();
       throw e;

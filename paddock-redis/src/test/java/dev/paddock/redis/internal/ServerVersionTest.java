@@ -17,12 +17,12 @@ final class ServerVersionTest {
     String valkey =
         "# Server\r\nvalkey_version:8.0.1\r\nserver_name:valkey\r\nredis_version:7.2.4\r\nx:1\r\n";
 
-    assertThat(ServerVersion.inInfo(valkey)).isEqualTo(new ServerVersion("7.2.4", 7, 2));
+    assertThat(ServerVersion.parseInfo(valkey)).isEqualTo(new ServerVersion("7.2.4", 7, 2));
   }
 
   @ParameterizedTest
   @CsvSource({"''", "redis_version:", "redis_version:unstable", "xredis_version:7.0.0"})
   void version_notInInfo_isUnknown(String info) {
-    assertThat(ServerVersion.inInfo(info)).isNull();
+    assertThat(ServerVersion.parseInfo(info)).isNull();
   }
 }

@@ -218,9 +218,10 @@ public final class PaddockAutoConfiguration {
     builder.store(
         stores.getIfUnique(
             () -> FactoryStores.forOwnCaches(factories.getIfUnique(), interception, forManager)));
-    CacheOptions.set(
+    CacheOptions.applyIfSet(
         "max-concurrent-loads", properties.getMaxConcurrentLoads(), builder::maxConcurrentLoads);
-    CacheOptions.set("max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
+    CacheOptions.applyIfSet(
+        "max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
     Paddock paddock = new PropertyWording.OfEngine().build(builder::build);
     SpringMeters.monitor(listeners.orderedStream().toList(), paddock);
     return paddock;
@@ -234,8 +235,10 @@ public final class PaddockAutoConfiguration {
     Paddock.Builder builder =
         Paddock.newBuilder().closeOnShutdown(false).startWithoutStore(!properties.isRequireRedis());
 
-    CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
-    CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
+    CacheOptions.applyIfSet(
+        "connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
+    CacheOptions.applyIfSet(
+        "command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
     listeners.forEach(builder::listener);
     customizers.forEach(each -> each.customize(builder));
     return builder;

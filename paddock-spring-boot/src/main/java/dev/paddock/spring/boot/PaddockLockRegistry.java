@@ -103,7 +103,8 @@ public final class PaddockLockRegistry
   }
 
   private RegistryLock getOrCreateLock(Object lockKey) {
-    String name = LockNames.leaseName(prefix + LeasedKey.text(requireNonNull(lockKey, "lockKey")));
+    String name =
+        LockNames.leaseName(prefix + LeasedKey.formatKey(requireNonNull(lockKey, "lockKey")));
     synchronized (locks) {
       WeakReference<RegistryLock> known = locks.get(name);
       RegistryLock lock = known == null ? null : known.get();

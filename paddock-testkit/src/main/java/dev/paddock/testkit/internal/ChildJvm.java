@@ -43,7 +43,7 @@ public final class ChildJvm {
   private final Process process;
   private final BufferedWriter input;
   private final AtomicBoolean expectedToEnd = new AtomicBoolean();
-  private @Nullable Process pause;
+  private @Nullable Process pausingShell;
 
   private ChildJvm(String name, Process process) {
     this.name = name;
@@ -69,7 +69,7 @@ public final class ChildJvm {
   public static ChildJvm start(String name, ProcessBuilder builder, Listener listener)
       throws IOException {
     ChildJvm child = new ChildJvm(name, builder.start());
-    inBackground(name, () -> child.listen(listener));
+    startDaemon(name, () -> child.readOutput(listener));
     return child;
   }
 
@@ -79,16 +79,16 @@ public final class ChildJvm {
    * @param stop ends the copying if true; not checked between lines that arrive together
    */
   public void forwardErrors(PrintStream target, BooleanSupplier stop) {
-    inBackground(name + " errors", () -> copyErrors(target, stop));
+    startDaemon(name + " errors", () -> copyErrors(target, stop));
   }
 
-  private static void inBackground(String name, Runnable task) {
+  private static void startDaemon(String name, Runnable task) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
     thread.start();
   }
 
-  private void listen(Listener listener) {
+  private void readOutput(Listener listener) {
     try (BufferedReader reader = process.inputReader(UTF_8)) {
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
         listener.onLine(line);
@@ -152,7 +152,7 @@ public final class ChildJvm {
                 Long.toString(process.pid()))
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
-    pause = helper;
+    pausingShell = helper;
     String said = helper.inputReader(UTF_8).readLine();
     if (!"stopped".equals(said)) {
       throw new IOException(name + " could not be stopped");
@@ -160,9 +160,9 @@ public final class ChildJvm {
   }
 
   public void resume() throws IOException, InterruptedException {
-    Process helper = pause;
+    Process helper = pausingShell;
     if (helper != null) {
-      pause = null;
+      pausingShell = null;
       helper.getOutputStream().close();
       helper.waitFor();
     }
@@ -197,7 +197,7 @@ public final class ChildJvm {
     }
   }
 
-  public void destroy() {
+  public void killWithoutWaiting() {
     expectedToEnd.set(true);
     process.destroyForcibly();
   }

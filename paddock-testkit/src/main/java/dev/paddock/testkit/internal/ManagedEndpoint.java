@@ -61,7 +61,7 @@ public final class ManagedEndpoint implements AutoCloseable {
   }
 
   /** Rewrites the script of an EVAL. Fails an EVALSHA with NOSCRIPT, so the client sends EVAL. */
-  public static List<String> withScript(List<String> words, UnaryOperator<String> rewrite) {
+  public static List<String> rewriteScript(List<String> words, UnaryOperator<String> rewrite) {
     if (words.get(0).equals("EVAL")) {
       words.set(1, rewrite.apply(words.get(1)));
     }
@@ -71,20 +71,21 @@ public final class ManagedEndpoint implements AutoCloseable {
   }
 
   /** Answers TIME with integers, in scripts too, as Dragonfly does. */
-  public void timeAsIntegers() {
+  public void reportTimeAsIntegers() {
     String time =
         "(function(now) return {tonumber(now[1]), tonumber(now[2])} end)(redis.call('TIME'))";
     commandRewriter =
         words ->
             words.get(0).equals("TIME")
                 ? List.of("EVAL", "return " + time, "0")
-                : withScript(words, lua -> lua.replaceAll("(redis.pcall|read)\\('TIME'\\)", time));
+                : rewriteScript(
+                    words, lua -> lua.replaceAll("(redis.pcall|read)\\('TIME'\\)", time));
   }
 
   /** Makes every SCAN inside a script return no keys, as if the script ran on an empty shard. */
   public void hideKeysFromScripts() {
     commandRewriter =
-        words -> withScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
+        words -> rewriteScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
   }
 
   /** Reports another version in INFO, such as {@code 6.0}. */

@@ -89,7 +89,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     transport = open(options);
   }
 
-  protected final String counter() {
+  protected final String readCounter() {
     Object reply = server.console().command("GET", TEST_KEY);
     return reply instanceof byte[] bytes ? String.valueOf(text(bytes)) : "0";
   }
@@ -107,12 +107,12 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     CompletableFuture<List<byte[]>> reply =
         transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
     CompletableFuture<byte @Nullable []> read = transport.get(TEST_KEY).toCompletableFuture();
-    assertThat(counter()).isEqualTo("0");
+    assertThat(readCounter()).isEqualTo("0");
     proxy.healByReset();
 
     assertThat(text(get(reply).get(0))).isEqualTo("1");
     assertThat(text(get(read))).isEqualTo("1");
-    assertThat(counter()).isEqualTo("1");
+    assertThat(readCounter()).isEqualTo("1");
   }
 
   @Test
@@ -121,7 +121,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     proxy.blackHoleDown(true);
     CompletableFuture<List<byte[]>> reply =
         transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
-    until(() -> counter().equals("1"));
+    until(() -> readCounter().equals("1"));
     assertThat(reply).isNotDone();
     proxy.healByCut();
 

@@ -5,7 +5,7 @@
 package dev.paddock.clients;
 
 import static dev.paddock.testkit.internal.ManagedEndpoint.commandFailingWith;
-import static dev.paddock.testkit.internal.ManagedEndpoint.withScript;
+import static dev.paddock.testkit.internal.ManagedEndpoint.rewriteScript;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -215,7 +215,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   void timeAsIntegers_isAccepted() {
-    endpoint.timeAsIntegers();
+    endpoint.reportTimeAsIntegers();
 
     assertWorks(endpoint.uri());
   }
@@ -242,7 +242,7 @@ final class ManagedServiceIT extends ClientSuite {
         words ->
             words.get(0).equals("EVAL") && words.get(2).equals("0")
                 ? commandFailingWith("ERR scripts need a key")
-                : withScript(words, lua -> lua.replace("('TIME')", "('MULTI')"));
+                : rewriteScript(words, lua -> lua.replace("('TIME')", "('MULTI')"));
 
     assertRefused(endpoint.uri(), "refuses TIME in scripts");
   }
@@ -281,7 +281,7 @@ final class ManagedServiceIT extends ClientSuite {
      end
      local redis = {call = sharded(real.call), pcall = sharded(real.pcall)}
      """;
-    endpoint.commandRewriter = words -> withScript(words, lua -> sharded + lua);
+    endpoint.commandRewriter = words -> rewriteScript(words, lua -> sharded + lua);
     until(() -> subscribers().isEmpty());
     Cache<String, String> writer = cache(endpoint.uri()).build();
     Cache<String, String> reader =

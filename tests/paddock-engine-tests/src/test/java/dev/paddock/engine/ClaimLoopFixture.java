@@ -136,7 +136,7 @@ abstract class ClaimLoopFixture {
     }
 
     @Override
-    public byte[] unreadable() {
+    public byte[] unreadableBytes() {
       return unreadable;
     }
 

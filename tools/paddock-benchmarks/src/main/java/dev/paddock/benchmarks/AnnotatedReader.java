@@ -36,7 +36,7 @@ final class AnnotatedReader implements StoringReader {
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
   private final Service service;
-  private final @Nullable MinimalWriter minimal;
+  private final @Nullable MinimalWriter minimalWriter;
 
   static class Service {
     @Cacheable(cacheNames = CACHE, key = "#p0")
@@ -122,7 +122,7 @@ final class AnnotatedReader implements StoringReader {
     beans.forEach(context::register);
     context.refresh();
     service = context.getBean(Service.class);
-    minimal = context.getBeanProvider(MinimalWriter.class).getIfAvailable();
+    minimalWriter = context.getBeanProvider(MinimalWriter.class).getIfAvailable();
   }
 
   @Override
@@ -138,8 +138,8 @@ final class AnnotatedReader implements StoringReader {
   /** Calls a method that queries the source and returns null, which is not cached. */
   byte @Nullable [] readAbsent(String key, Source source) {
     byte[] absent = service.findAbsent(key, source);
-    if (minimal != null) {
-      minimal.release();
+    if (minimalWriter != null) {
+      minimalWriter.release();
     }
     return absent;
   }

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 /** Times one {@code getAll} over a slow network, where sequential round trips dominate. */
 final class BulkReads {
   private static final int KEYS = 1000;
-  private static final Duration ONE_WAY = Duration.ofMillis(100);
+  private static final Duration ONE_WAY_DELAY = Duration.ofMillis(100);
 
   private BulkReads() {}
 
@@ -35,8 +35,8 @@ final class BulkReads {
       for (int i = 0; i < rounds; i++) {
         readMillis(cache, rounds + i, KEYS);
       }
-      proxy.delayUp(ONE_WAY);
-      proxy.delayDown(ONE_WAY);
+      proxy.delayUp(ONE_WAY_DELAY);
+      proxy.delayDown(ONE_WAY_DELAY);
       double[] cold = new double[rounds];
       double[] warm = new double[rounds];
       for (int i = 0; i < rounds; i++) {

@@ -60,12 +60,12 @@ final class Chart {
     }
     Chart chart = new Chart(bars);
     chart.y = 26;
-    chart.text(
+    chart.drawText(
         16,
         "",
         "Paddock relative to its baseline (1×), on a log scale. A vertical mark is the target.");
-    chart.panel("Throughput: higher is better", bars, Target.Direction.AT_LEAST);
-    chart.panel("Time and commands: lower is better", bars, Target.Direction.AT_MOST);
+    chart.drawPanel("Throughput: higher is better", bars, Target.Direction.AT_LEAST);
+    chart.drawPanel("Time and commands: lower is better", bars, Target.Direction.AT_MOST);
     return String.format(
             Locale.ROOT,
             "<svg xmlns='http://www.w3.org/2000/svg' role='img' viewBox='0 0 %d %d' width='%1$d'>",
@@ -78,41 +78,42 @@ final class Chart {
         + "</svg>\n";
   }
 
-  private void panel(String title, List<Bar> all, Target.Direction sense) {
+  private void drawPanel(String title, List<Bar> all, Target.Direction sense) {
     List<Bar> bars = all.stream().filter(bar -> bar.target.sense() == sense).toList();
     int ratioColumn = AXIS_LEFT + AXIS_WIDTH + 30;
     int targetColumn = ratioColumn + 62;
     y += 38;
-    text(16, " font-weight='bold'", title);
-    text(ratioColumn, " font-weight='bold'", "Ratio");
-    text(targetColumn, " font-weight='bold'", "Target");
+    drawText(16, " font-weight='bold'", title);
+    drawText(ratioColumn, " font-weight='bold'", "Ratio");
+    drawText(targetColumn, " font-weight='bold'", "Target");
     for (int power = minExponent; power <= maxExponent; power++) {
-      int x = x(Math.scalb(1.0, power));
-      text(x, " text-anchor='middle'", (power < 0 ? "1/" : "") + (1L << Math.abs(power)) + "×");
-      rect("grid", x, y + 6, 1, bars.size() * ROW_HEIGHT);
+      int x = xOfRatio(Math.scalb(1.0, power));
+      drawText(x, " text-anchor='middle'", (power < 0 ? "1/" : "") + (1L << Math.abs(power)) + "×");
+      drawRect("grid", x, y + 6, 1, bars.size() * ROW_HEIGHT);
     }
     for (Bar bar : bars) {
       y += ROW_HEIGHT;
       boolean missed = bar.line.missed();
-      int end = x(bar.ratio);
-      text(16, "", Table.name(bar.line));
-      rect("grid", 16, y + 6, WIDTH - 32, 1);
-      rect(
+      int end = xOfRatio(bar.ratio);
+      drawText(16, "", Table.name(bar.line));
+      drawRect("grid", 16, y + 6, WIDTH - 32, 1);
+      drawRect(
           missed ? "missed" : "met",
-          Math.min(end, x(1)),
+          Math.min(end, xOfRatio(1)),
           y - 10,
-          Math.max(1, Math.abs(end - x(1))),
+          Math.max(1, Math.abs(end - xOfRatio(1))),
           11);
-      rect("target", x(bar.target.limit()) - 1, y - 13, 2, 17);
-      text(ratioColumn, "", (bar.line.showsNoDifference() ? "≈1" : Table.ratio(bar.line)) + "×");
-      text(
+      drawRect("target", xOfRatio(bar.target.limit()) - 1, y - 13, 2, 17);
+      drawText(
+          ratioColumn, "", (bar.line.showsNoDifference() ? "≈1" : Table.ratio(bar.line)) + "×");
+      drawText(
           targetColumn,
           missed ? " class='missed'" : "",
-          bar.target.symbol() + (missed ? " missed" : ""));
+          bar.target.shortForm() + (missed ? " missed" : ""));
     }
   }
 
-  private int x(double ratio) {
+  private int xOfRatio(double ratio) {
     return AXIS_LEFT
         + (int) Math.round((log2(ratio) - minExponent) / (maxExponent - minExponent) * AXIS_WIDTH);
   }
@@ -122,12 +123,12 @@ final class Chart {
     return StrictMath.log(value) / StrictMath.log(2);
   }
 
-  private void text(int x, String attributes, String text) {
+  private void drawText(int x, String attributes, String text) {
     String escaped = text.replace("&", "&amp;").replace("<", "&lt;");
     body.append("<text x='" + x + "' y='" + y + "'" + attributes + ">" + escaped + "</text>\n");
   }
 
-  private void rect(String style, int x, int top, int width, int height) {
+  private void drawRect(String style, int x, int top, int width, int height) {
     body.append(
             String.format(
                 Locale.ROOT,

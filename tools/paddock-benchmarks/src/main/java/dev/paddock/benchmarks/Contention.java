@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Measures a contended lock. Each thread releases it immediately, then pauses for 1 ms. */
 final class Contention {
-  private static final LockSample.Workload WORK = new LockSample.Workload(0, 0, 1000);
+  private static final LockSample.Workload WORKLOAD = new LockSample.Workload(0, 0, 1000);
 
   private Contention() {}
 
@@ -21,16 +21,16 @@ final class Contention {
         worker.send(new Request.UncontendedLock(contender, "connect", 1));
         worker.await(Reply.LockTime.class, Testbed.TIMEOUT);
       }
-      LockSample.take(fleet, contender, WORK, 8 * scale.lockSampleMillis());
+      LockSample.take(fleet, contender, WORKLOAD, 8 * scale.lockSampleMillis());
     }
     Pairs rate = new Pairs();
     Pairs wait = new Pairs();
     Pairs cpu = new Pairs();
     for (int i = 0; i < scale.lockPairs(); i++) {
       LockSample ours =
-          LockSample.take(fleet, Contender.PADDOCK, WORK, 2 * scale.lockSampleMillis());
+          LockSample.take(fleet, Contender.PADDOCK, WORKLOAD, 2 * scale.lockSampleMillis());
       LockSample loop =
-          LockSample.take(fleet, Contender.POLLING_LOCK, WORK, 2 * scale.lockSampleMillis());
+          LockSample.take(fleet, Contender.POLLING_LOCK, WORKLOAD, 2 * scale.lockSampleMillis());
       rate.add(ours.perSecond(), loop.perSecond());
       wait.add(ours.longestWaitMillis(), loop.longestWaitMillis());
       cpu.add(ours.cpuMicrosPerHold(), loop.cpuMicrosPerHold());

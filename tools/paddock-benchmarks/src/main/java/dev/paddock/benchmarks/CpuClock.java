@@ -17,13 +17,13 @@ import java.nio.file.Path;
  * because the per-process counter has a resolution of 10 ms, too coarse for one thundering herd.
  */
 final class CpuClock {
-  private static final Path TASKS = Path.of("/proc/self/task");
+  private static final Path THREADS_DIRECTORY = Path.of("/proc/self/task");
 
   private CpuClock() {}
 
   static long nanos() {
     long sum = 0;
-    try (DirectoryStream<Path> tasks = Files.newDirectoryStream(TASKS)) {
+    try (DirectoryStream<Path> tasks = Files.newDirectoryStream(THREADS_DIRECTORY)) {
       for (Path task : tasks) {
         String text = Files.readString(task.resolve("schedstat"), US_ASCII);
         sum += Long.parseLong(text.substring(0, text.indexOf(' ')));

@@ -24,12 +24,12 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.MIX_ADDED_CPU, "Spring mix: limited by CPU, added CPU per call"),
           new HeadlineResult(
               Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
-          new HeadlineResult(Rows.SPRING_16, "Spring: hits, 16 threads"),
+          new HeadlineResult(Rows.SPRING_HIT_16, "Spring: hits, 16 threads"),
           new HeadlineResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
           new HeadlineResult(Rows.MISS_VS_MINIMAL, "Spring: misses, against the minimal writer"),
           new HeadlineResult(Rows.PUT, "Spring: puts, 16 threads"),
           new HeadlineResult(Rows.recoveryTime(SCALE), "Spring: time to recover from an overload"),
-          new HeadlineResult(Rows.STUCK_KEYS, "Spring: keys left uncached after an overload"),
+          new HeadlineResult(Rows.UNCACHED_KEYS, "Spring: keys left uncached after an overload"),
           new HeadlineResult(
               Rows.EARLY_REFRESH.waits(), "Spring: waits on hot keys, with early refresh"),
           new HeadlineResult(Rows.EARLY_REFRESH.loads(), "Spring: loads, with early refresh"),
@@ -47,7 +47,7 @@ record HeadlineResult(Row row, String description) {
     return lines.stream().filter(row::matches).findFirst();
   }
 
-  static boolean includes(ResultLine line) {
+  static boolean isHeadline(ResultLine line) {
     return ALL.stream().anyMatch(result -> result.row.matches(line));
   }
 }

@@ -53,7 +53,7 @@ final class Herds {
     Pairs firstP50 = new Pairs();
     Pairs firstP99 = new Pairs();
     for (int i = 0; i < scale.samples() * scale.newFleets(); i++) {
-      firstHerds(testbed, i % 2 == 0, firstP50, firstP99);
+      measureFirstHerds(testbed, i % 2 == 0, firstP50, firstP99);
     }
     List<WorkerProcess> fleet = testbed.fleet(scale.processes());
     warmUp(testbed, fleet);
@@ -107,7 +107,7 @@ final class Herds {
    * Measures the first herds of newly started JVMs. The contender that runs first warms up Lettuce
    * for the second, so the caller alternates {@code paddockFirst}.
    */
-  private static void firstHerds(Testbed testbed, boolean paddockFirst, Pairs p50, Pairs p99)
+  private static void measureFirstHerds(Testbed testbed, boolean paddockFirst, Pairs p50, Pairs p99)
       throws IOException, InterruptedException {
     Scale scale = testbed.scale();
     List<WorkerProcess> fleet = testbed.freshFleet(scale.processes());

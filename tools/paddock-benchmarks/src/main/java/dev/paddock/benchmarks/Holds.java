@@ -53,14 +53,14 @@ final class Holds {
     if (!hasHandOver()) {
       throw new BenchmarkException("no thread waited for the lock", null);
     }
-    return Pairs.quantile(fraction, handOvers());
+    return Pairs.quantile(fraction, handOverTimesMicros());
   }
 
   boolean hasHandOver() {
-    return handOvers().length > 0;
+    return handOverTimesMicros().length > 0;
   }
 
-  private double[] handOvers() {
+  private double[] handOverTimesMicros() {
     // asked[i] is the earliest request time of hold i and all later holds.
     long[] asked = new long[sorted.size()];
     long earliest = Long.MAX_VALUE;

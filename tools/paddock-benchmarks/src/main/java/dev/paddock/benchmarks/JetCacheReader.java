@@ -38,10 +38,10 @@ final class JetCacheReader implements StoringReader, InvalidatingReader {
             .expireAfterWrite(LuaScript.TTL_MILLIS, TimeUnit.MILLISECONDS)
             .cachePenetrateProtect(true)
             .buildCache();
-    cache = twoLevels ? inFrontOf(remote) : remote;
+    cache = twoLevels ? withLocalCache(remote) : remote;
   }
 
-  private static Cache<String, byte[]> inFrontOf(Cache<String, byte[]> remote) {
+  private static Cache<String, byte[]> withLocalCache(Cache<String, byte[]> remote) {
     Cache<String, byte[]> local =
         CaffeineCacheBuilder.createCaffeineCacheBuilder()
             .limit(LOCAL_LIMIT)

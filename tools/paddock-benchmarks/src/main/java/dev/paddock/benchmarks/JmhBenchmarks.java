@@ -25,7 +25,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 /** Runs the JMH microbenchmarks, each round in new JVMs. */
 final class JmhBenchmarks {
   private static final int ITERATIONS = 4;
-  private static final String ALLOCATION = "gc.alloc.rate.norm";
+  private static final String ALLOCATION_METRIC = "gc.alloc.rate.norm";
 
   private JmhBenchmarks() {}
 
@@ -95,7 +95,7 @@ final class JmhBenchmarks {
 
   private static double allocation(RunResult result) {
     for (Result<?> secondary : result.getSecondaryResults().values()) {
-      if (secondary.getLabel().endsWith(ALLOCATION)) {
+      if (secondary.getLabel().endsWith(ALLOCATION_METRIC)) {
         return secondary.getScore();
       }
     }

@@ -24,9 +24,9 @@ final class Libraries {
   private static final int COLD_KEY_DIVISOR = 50;
 
   private static final int INVALIDATED_KEYS = 10;
-  private static final int WARM_HERDS_MAX = 10;
+  private static final int WARM_UP_HERDS_MAX = 10;
   private static final long WARM_UP_LOAD_MILLIS = 5;
-  private static final int WARM_KEYS_MIN = 10;
+  private static final int WARM_UP_KEYS_MIN = 10;
 
   /** The libraries that run a loader on a miss. */
   static final List<Contender> LOADING_LIBRARIES =
@@ -46,7 +46,7 @@ final class Libraries {
   private final Testbed testbed;
   private final Scale scale;
   private final List<ResultLine> lines = new ArrayList<>();
-  private int round;
+  private int prefixSequence;
 
   private Libraries(Testbed testbed) {
     this.testbed = testbed;
@@ -55,15 +55,15 @@ final class Libraries {
 
   static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
     Libraries libraries = new Libraries(testbed);
-    libraries.herds();
+    libraries.measureHerds();
     try (WorkerProcess worker = testbed.startWorker()) {
       testbed.log("  cold fills");
-      libraries.fills(worker);
+      libraries.measureFills(worker);
       testbed.log("  hits");
-      libraries.hits(worker);
+      libraries.measureHits(worker);
       testbed.log("  near hits");
-      libraries.nearHits(worker);
-      libraries.lostInvalidations(worker);
+      libraries.measureNearHits(worker);
+      libraries.measureLostInvalidations(worker);
     }
     return libraries.lines;
   }
@@ -91,7 +91,7 @@ final class Libraries {
     sides.pairs.forEach((library, pairs) -> lines.add(metric.row(library).of(pairs)));
   }
 
-  private void herds() throws IOException, InterruptedException {
+  private void measureHerds() throws IOException, InterruptedException {
     List<WorkerProcess> fleet = testbed.freshFleet(scale.processes());
     List<Contender> all = new ArrayList<>(LOADING_LIBRARIES);
     all.add(0, Contender.PADDOCK);
@@ -103,9 +103,9 @@ final class Libraries {
     PairsByLibrary p99 = new PairsByLibrary();
     Map<Contender, Double> maxLoads = new EnumMap<>(Contender.class);
     for (int i = 0; i < scale.libraryRounds(); i++) {
-      Herds.Herd ours = herd(fleet, Contender.PADDOCK, maxLoads);
+      Herds.Herd ours = runHerd(fleet, Contender.PADDOCK, maxLoads);
       for (Contender contender : LOADING_LIBRARIES) {
-        Herds.Herd theirs = herd(fleet, contender, maxLoads);
+        Herds.Herd theirs = runHerd(fleet, contender, maxLoads);
         p50.add(contender, ours.p50Millis(), theirs.p50Millis());
         p99.add(contender, ours.p99Millis(), theirs.p99Millis());
       }
@@ -134,7 +134,7 @@ final class Libraries {
     return maxLoads.getOrDefault(contender, 0.0);
   }
 
-  private Herds.Herd herd(
+  private Herds.Herd runHerd(
       List<WorkerProcess> fleet, Contender contender, Map<Contender, Double> maxLoads)
       throws InterruptedException {
     Herds.Herd herd = Herds.run(testbed, fleet, contender, scale.callers(), scale.loadMillis());
@@ -157,22 +157,22 @@ final class Libraries {
   /** Opens the connections and warms up the JIT. */
   private void warmUp(List<WorkerProcess> fleet, Contender contender) throws InterruptedException {
     for (WorkerProcess worker : fleet) {
-      String prefix = prefix(worker);
-      worker.send(new Request.Fills(contender, prefix, WARM_KEYS_MIN + scale.fillKeys(), 1, 0));
+      String prefix = nextKeyPrefix(worker);
+      worker.send(new Request.Fills(contender, prefix, WARM_UP_KEYS_MIN + scale.fillKeys(), 1, 0));
     }
     for (WorkerProcess worker : fleet) {
       worker.await(Reply.FillTimes.class, Testbed.TIMEOUT);
     }
-    for (int i = 0; i < Math.min(WARM_HERDS_MAX, scale.warmUpHerds()); i++) {
+    for (int i = 0; i < Math.min(WARM_UP_HERDS_MAX, scale.warmUpHerds()); i++) {
       Herds.run(testbed, fleet, contender, scale.callers(), WARM_UP_LOAD_MILLIS);
     }
   }
 
-  private String prefix(WorkerProcess worker) {
-    return "library-" + worker.pid() + "-" + round++ + "-";
+  private String nextKeyPrefix(WorkerProcess worker) {
+    return "library-" + worker.pid() + "-" + prefixSequence++ + "-";
   }
 
-  private void fills(WorkerProcess worker) throws InterruptedException {
+  private void measureFills(WorkerProcess worker) throws InterruptedException {
     List<Contender> all = new ArrayList<>(REDIS_LIBRARIES);
     all.add(0, Contender.PADDOCK);
     for (Contender contender : all) {
@@ -207,11 +207,11 @@ final class Libraries {
   private Reply.FillTimes fill(
       WorkerProcess worker, Contender contender, int keys, int threads, long loadMicros)
       throws InterruptedException {
-    worker.send(new Request.Fills(contender, prefix(worker), keys, threads, loadMicros));
+    worker.send(new Request.Fills(contender, nextKeyPrefix(worker), keys, threads, loadMicros));
     return worker.await(Reply.FillTimes.class, Testbed.TIMEOUT);
   }
 
-  private void hits(WorkerProcess worker) throws InterruptedException {
+  private void measureHits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.libraryRounds();
     add(LibraryMetric.HIT_1, compareHits(worker, Contender.PADDOCK, REDIS_LIBRARIES, 1, rounds));
     add(
@@ -219,7 +219,7 @@ final class Libraries {
         compareHits(worker, Contender.PADDOCK, REDIS_LIBRARIES, THREADS, rounds));
   }
 
-  private void nearHits(WorkerProcess worker) throws InterruptedException {
+  private void measureNearHits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.samples() * scale.libraryRounds();
     add(
         LibraryMetric.NEAR_1,
@@ -249,7 +249,7 @@ final class Libraries {
     return pairs;
   }
 
-  private void lostInvalidations(WorkerProcess worker) throws InterruptedException {
+  private void measureLostInvalidations(WorkerProcess worker) throws InterruptedException {
     double ours = countStaleReads(worker, Contender.PADDOCK);
     for (Contender contender : LOADING_LIBRARIES) {
       lines.add(
@@ -261,7 +261,8 @@ final class Libraries {
 
   private double countStaleReads(WorkerProcess worker, Contender contender)
       throws InterruptedException {
-    worker.send(new Request.InvalidateDuringLoad(contender, prefix(worker), INVALIDATED_KEYS));
+    worker.send(
+        new Request.InvalidateDuringLoad(contender, nextKeyPrefix(worker), INVALIDATED_KEYS));
     return worker.await(Reply.StaleReads.class, Testbed.TIMEOUT).reads();
   }
 }

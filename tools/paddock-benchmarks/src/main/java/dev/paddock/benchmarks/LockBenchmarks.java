@@ -16,11 +16,11 @@ import java.util.List;
 final class LockBenchmarks {
   private static final int WARM_UP_ROUNDS = 15;
 
-  private static final int SERVERS = 5;
+  private static final int REDLOCK_SERVERS = 5;
   private static final LockSample.Workload NO_PAUSES = new LockSample.Workload(1000, 0, 0);
 
   /** The pauses let other threads get the lock, but are so short that some thread always waits. */
-  private static final LockSample.Workload PAUSES = new LockSample.Workload(1000, 10_000, 0);
+  private static final LockSample.Workload WITH_PAUSES = new LockSample.Workload(1000, 10_000, 0);
 
   private LockBenchmarks() {}
 
@@ -78,13 +78,13 @@ final class LockBenchmarks {
     Scale scale = testbed.scale();
     List<WorkerProcess> fleet = testbed.fleet(scale.processes());
     for (int i = 0; i < 2; i++) {
-      LockSample.take(fleet, Contender.PADDOCK, PAUSES, scale.warmUpMillis());
-      LockSample.take(fleet, Contender.POLLING_LOCK, PAUSES, scale.warmUpMillis());
+      LockSample.take(fleet, Contender.PADDOCK, WITH_PAUSES, scale.warmUpMillis());
+      LockSample.take(fleet, Contender.POLLING_LOCK, WITH_PAUSES, scale.warmUpMillis());
     }
     ContendedSamples withPauses = new ContendedSamples();
     ContendedSamples withoutPauses = new ContendedSamples();
     for (int i = 0; i < scale.lockPairs(); i++) {
-      withPauses.add(fleet, PAUSES, scale.lockSampleMillis());
+      withPauses.add(fleet, WITH_PAUSES, scale.lockSampleMillis());
       withoutPauses.add(fleet, NO_PAUSES, scale.lockSampleMillis());
     }
     Pairs commands = new Pairs();
@@ -124,7 +124,7 @@ final class LockBenchmarks {
       throws IOException, InterruptedException {
     List<RedisServerProcess> servers = new ArrayList<>();
     try {
-      for (int i = 0; i < SERVERS; i++) {
+      for (int i = 0; i < REDLOCK_SERVERS; i++) {
         servers.add(RedisServerProcess.start());
       }
       List<String> uris = servers.stream().map(RedisServerProcess::uri).toList();
@@ -177,7 +177,7 @@ final class LockBenchmarks {
       throws InterruptedException {
     counter.reset();
     int holds =
-        LockSample.takeOnce(fleet, contender, PAUSES, testbed.scale().lockSampleMillis())
+        LockSample.takeOnce(fleet, contender, WITH_PAUSES, testbed.scale().lockSampleMillis())
             .holds()
             .count();
     double commands = Testbed.commandsWhenIdle(counter);

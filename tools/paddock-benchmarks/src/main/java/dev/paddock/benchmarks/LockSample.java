@@ -18,7 +18,7 @@ import java.util.List;
 record LockSample(Holds holds, double perSecond, long cpuNanos) {
   static final int THREADS = 4;
   private static final long START_DELAY_MICROS = 60_000;
-  private static final long MAX_MILLIS = 60_000;
+  private static final long MAX_SAMPLE_MILLIS = 60_000;
 
   /** How long each thread holds the lock, and how long it pauses afterwards. */
   record Workload(long holdMicros, long randomPauseMicros, long pauseMicros) {}
@@ -30,7 +30,7 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
     if (sample.perSecond > 0 && sample.holds.hasHandOver()) {
       return sample;
     }
-    if (millis > MAX_MILLIS) {
+    if (millis > MAX_SAMPLE_MILLIS) {
       throw new BenchmarkException("no thread waited for the lock", null);
     }
     return take(fleet, contender, work, 2 * millis);

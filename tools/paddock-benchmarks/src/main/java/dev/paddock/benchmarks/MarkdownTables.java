@@ -41,7 +41,7 @@ final class MarkdownTables {
       columns.add(label[1]);
       rows.computeIfAbsent(
               label[0],
-              metric -> new HashMap<>(Map.of("Metric", metric, "Paddock", Table.paddock(line))))
+              metric -> new HashMap<>(Map.of("Metric", metric, "Paddock", Table.paddockCell(line))))
           .put(label[1], libraryCell(line));
     }
     StringBuilder table = header(List.copyOf(columns));
@@ -99,7 +99,7 @@ final class MarkdownTables {
     StringBuilder table = resultHeader("Benchmark");
     for (HeadlineResult result : HeadlineResult.ALL) {
       String name = result.description() + " (`" + result.row().benchmark().title() + "`)";
-      result.findIn(lines).ifPresent(line -> table.append(row(name, line, missedMarker(line))));
+      result.findIn(lines).ifPresent(line -> table.append(row(name, line, missedSuffix(line))));
     }
     return table.toString();
   }
@@ -109,7 +109,9 @@ final class MarkdownTables {
     String rows =
         lines.stream()
             .filter(line -> line.benchmark().equals(benchmark.title()))
-            .map(line -> row(List.of(line.label(), Table.paddock(line), Table.baseline(line))))
+            .map(
+                line ->
+                    row(List.of(line.label(), Table.paddockCell(line), Table.baselineCell(line))))
             .collect(Collectors.joining());
     List<String> columns = List.of(title + " (`" + benchmark.title() + "`)", "Paddock", "Baseline");
     return rows.isEmpty() ? "" : "\n" + header(columns) + rows;
@@ -126,9 +128,9 @@ final class MarkdownTables {
 
   private static String libraryCell(ResultLine line) {
     boolean isCount = line.unit().isEmpty();
-    return Table.baseline(line)
+    return Table.baselineCell(line)
         + (isCount ? "" : "<br>" + ratio(line))
-        + (line.target() == null ? "" : "<br>target " + target(line) + missedMarker(line));
+        + (line.target() == null ? "" : "<br>target " + target(line) + missedSuffix(line));
   }
 
   private static String ratio(ResultLine line) {
@@ -145,10 +147,10 @@ final class MarkdownTables {
     if (target == null) {
       return "";
     }
-    return line.hasVerdict() ? target.symbol() : Table.UNRESOLVED;
+    return line.hasVerdict() ? target.shortForm() : Table.UNRESOLVED;
   }
 
-  private static String missedMarker(ResultLine line) {
+  private static String missedSuffix(ResultLine line) {
     return line.missed() ? " **missed**" : "";
   }
 
@@ -163,7 +165,11 @@ final class MarkdownTables {
   private static String row(String name, ResultLine line, String verdict) {
     return row(
         List.of(
-            name, Table.paddock(line), Table.baseline(line), ratio(line), target(line) + verdict));
+            name,
+            Table.paddockCell(line),
+            Table.baselineCell(line),
+            ratio(line),
+            target(line) + verdict));
   }
 
   private static String row(List<String> cells) {

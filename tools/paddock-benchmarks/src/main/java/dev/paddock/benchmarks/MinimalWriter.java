@@ -39,21 +39,21 @@ final class MinimalWriter implements RedisCacheWriter {
       bytes(String.format(Locale.ROOT, "%016d", LuaScript.LEASE_MILLIS));
   private static final byte[] GRACE_MILLIS = bytes(10 * LuaScript.LEASE_MILLIS);
   private static final byte[] NO_DEADLINE = bytes("9000000000000000");
-  private static final byte[] NORMAL = bytes("NORMAL");
+  private static final byte[] NORMAL_MODE = bytes("NORMAL");
   private static final byte[] ZERO = {'0'};
   private static final byte[] EMPTY = {};
   private static final byte[] PLAIN_CHANNELS = {'P'};
-  private static final byte[] ADOPTED = {'A'};
+  private static final byte[] ADOPTED_FLAG = {'A'};
 
   @SuppressWarnings("ArrayRecordComponent") // Array equality does not matter: equals is unused.
-  private record Load(byte[] key, byte[] lease, String owner, String grant) {}
+  private record Load(byte[] key, byte[] leaseKey, String owner, String grant) {}
 
   @SuppressWarnings("ThreadLocalUsage") // Not static, because each writer has its own loads.
-  private final ThreadLocal<@Nullable Load> loads = new ThreadLocal<>();
+  private final ThreadLocal<@Nullable Load> currentLoad = new ThreadLocal<>();
 
   private final LettuceConnectionFactory factory;
-  private final ReactiveRedisConnectionFactory reactive;
-  private final RedisCacheWriter plain;
+  private final ReactiveRedisConnectionFactory reactiveFactory;
+  private final RedisCacheWriter plainWriter;
   private final String acquireSha;
   private final String fillSha;
   private final String releaseSha;
@@ -61,8 +61,8 @@ final class MinimalWriter implements RedisCacheWriter {
 
   MinimalWriter(LettuceConnectionFactory factory) {
     this.factory = factory;
-    reactive = factory;
-    plain = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
+    reactiveFactory = factory;
+    plainWriter = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
     acquireSha = loadScript(factory, "get_or_acquire.lua");
     fillSha = loadScript(factory, "adopted_fill.lua");
     releaseSha = loadScript(factory, "release.lua");
@@ -79,9 +79,9 @@ final class MinimalWriter implements RedisCacheWriter {
     if (failure != null) {
       throw new BenchmarkException("the minimal writer could not end a load", failure);
     }
-    byte[] value = plain.get(name, key);
+    byte[] value = plainWriter.get(name, key);
     if (value == null) {
-      loads.set(acquireLease(key));
+      currentLoad.set(acquireLease(key));
     }
     return value;
   }
@@ -105,11 +105,11 @@ final class MinimalWriter implements RedisCacheWriter {
                   LEASE_MILLIS,
                   GRACE_MILLIS,
                   NO_DEADLINE,
-                  NORMAL,
+                  NORMAL_MODE,
                   ZERO,
                   EMPTY,
                   PLAIN_CHANNELS,
-                  ADOPTED);
+                  ADOPTED_FLAG);
       String[] fields = new String(requireNonNull(reply), US_ASCII).split(" ", 6);
       if (!fields[0].equals("GRANTED")) {
         throw new BenchmarkException("the claim of a cold key returned " + fields[0], null);
@@ -124,9 +124,9 @@ final class MinimalWriter implements RedisCacheWriter {
 
   @Override
   public void put(String name, byte[] key, byte[] value, @Nullable Duration ttl) {
-    Load load = requireNonNull(loads.get());
+    Load load = requireNonNull(currentLoad.get());
     byte[] millis = ttl == null ? ZERO : bytes(ttl.toMillis());
-    send(fillSha, "STORED ", key, load.lease, bytes(load.grant), value, millis, PLAIN_CHANNELS);
+    send(fillSha, "STORED ", key, load.leaseKey, bytes(load.grant), value, millis, PLAIN_CHANNELS);
   }
 
   /**
@@ -134,12 +134,12 @@ final class MinimalWriter implements RedisCacheWriter {
    * because Spring does not notify the writer of such results.
    */
   void release() {
-    Load load = requireNonNull(loads.get());
+    Load load = requireNonNull(currentLoad.get());
     send(
         releaseSha,
         "RELEASED ",
         load.key,
-        load.lease,
+        load.leaseKey,
         bytes(load.owner),
         ZERO,
         GRACE_MILLIS,
@@ -150,7 +150,7 @@ final class MinimalWriter implements RedisCacheWriter {
     ByteBuffer[] buffers = new ByteBuffer[keysAndArguments.length];
     Arrays.setAll(buffers, i -> ByteBuffer.wrap(keysAndArguments[i]));
     Flux.usingWhen(
-            Mono.fromSupplier(reactive::getReactiveConnection),
+            Mono.fromSupplier(reactiveFactory::getReactiveConnection),
             redis ->
                 redis.scriptingCommands().<ByteBuffer>evalSha(script, ReturnType.VALUE, 2, buffers),
             ReactiveRedisConnection::closeLater)
@@ -166,34 +166,34 @@ final class MinimalWriter implements RedisCacheWriter {
 
   @Override
   public CompletableFuture<byte[]> retrieve(String name, byte[] key, @Nullable Duration ttl) {
-    return plain.retrieve(name, key, ttl);
+    return plainWriter.retrieve(name, key, ttl);
   }
 
   @Override
   public CompletableFuture<Void> store(
       String name, byte[] key, byte[] value, @Nullable Duration ttl) {
-    return plain.store(name, key, value, ttl);
+    return plainWriter.store(name, key, value, ttl);
   }
 
   @Override
   public byte @Nullable [] putIfAbsent(
       String name, byte[] key, byte[] value, @Nullable Duration ttl) {
-    return plain.putIfAbsent(name, key, value, ttl);
+    return plainWriter.putIfAbsent(name, key, value, ttl);
   }
 
   @Override
   public void evict(String name, byte[] key) {
-    plain.evict(name, key);
+    plainWriter.evict(name, key);
   }
 
   @Override
   public void clear(String name, byte[] pattern) {
-    plain.clear(name, pattern);
+    plainWriter.clear(name, pattern);
   }
 
   @Override
   public void clearStatistics(String name) {
-    plain.clearStatistics(name);
+    plainWriter.clearStatistics(name);
   }
 
   @Override
@@ -203,6 +203,6 @@ final class MinimalWriter implements RedisCacheWriter {
 
   @Override
   public CacheStatistics getCacheStatistics(String name) {
-    return plain.getCacheStatistics(name);
+    return plainWriter.getCacheStatistics(name);
   }
 }

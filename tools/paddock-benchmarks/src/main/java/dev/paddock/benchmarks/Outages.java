@@ -118,7 +118,7 @@ final class Outages {
     private final RedisServerProcess server;
     private final Cache<String, String> cache;
     private final Map<String, AtomicInteger> loads = new ConcurrentHashMap<>();
-    private final Queue<Double> millis = new ConcurrentLinkedQueue<>();
+    private final Queue<Double> latenciesMillis = new ConcurrentLinkedQueue<>();
     private final AtomicInteger failures = new AtomicInteger();
     private final AtomicBoolean stop = new AtomicBoolean();
     private final CountDownLatch done = new CountDownLatch(CALLERS);
@@ -136,7 +136,7 @@ final class Outages {
       return key;
     }
 
-    private void call(int first) {
+    private void readUntilStopped(int first) {
       try {
         for (int n = first; !stop.get(); n++) {
           String now = phase;
@@ -147,7 +147,7 @@ final class Outages {
             failures.incrementAndGet();
           }
           if (now.equals("during")) {
-            millis.add((System.nanoTime() - begin) / 1e6);
+            latenciesMillis.add((System.nanoTime() - begin) / 1e6);
             answeredDuringOutage.countDown();
           }
           TimeUnit.MILLISECONDS.sleep(CALL_INTERVAL_MILLIS);
@@ -162,7 +162,7 @@ final class Outages {
     private List<ResultLine> measure(Kind kind, long outageMillis) throws InterruptedException {
       for (int i = 0; i < CALLERS; i++) {
         int first = i;
-        Thread thread = new Thread(() -> call(first), "caller-" + i);
+        Thread thread = new Thread(() -> readUntilStopped(first), "caller-" + i);
         thread.setDaemon(true);
         thread.start();
       }
@@ -193,7 +193,7 @@ final class Outages {
       if (!done.await(1, TimeUnit.MINUTES)) {
         throw new BenchmarkException("callers are still blocked after the outage", null);
       }
-      double[] times = millis.stream().mapToDouble(Double::doubleValue).toArray();
+      double[] times = latenciesMillis.stream().mapToDouble(Double::doubleValue).toArray();
       double[] values = {
         Pairs.quantile(0.99, times), Pairs.quantile(1, perKey), failures.get(), back
       };

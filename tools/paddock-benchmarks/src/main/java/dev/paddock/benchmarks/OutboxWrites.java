@@ -101,7 +101,7 @@ final class OutboxWrites {
     }
     return List.of(
         Rows.OUTBOX.of(durable),
-        Rows.OUTBOX_UNFLUSHED.of(unflushed),
+        Rows.OUTBOX_ASYNC_COMMIT.of(unflushed),
         Rows.OUTBOX_VS_NO_INSERT.of(withoutInsert));
   }
 
@@ -123,7 +123,7 @@ final class OutboxWrites {
       OutboxTransaction tx = outbox.on(connection);
       start = System.nanoTime();
       writes =
-          repeat(
+          repeatWrites(
               millis,
               id -> {
                 tx.invalidate(cache, id);
@@ -139,7 +139,7 @@ final class OutboxWrites {
   private double timeWithoutOutbox(long millis, boolean extraInsert) throws SQLException {
     long start = System.nanoTime();
     int writes =
-        repeat(
+        repeatWrites(
             millis,
             id -> {
               if (extraInsert) {
@@ -151,13 +151,13 @@ final class OutboxWrites {
     return (System.nanoTime() - start) / 1e3 / writes;
   }
 
-  private int repeat(long millis, Commit commit) throws SQLException {
+  private int repeatWrites(long millis, Commit commit) throws SQLException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
     int writes = 0;
     do {
       int id = writes++ % ITEMS;
       execute(UPDATE, id);
-      commit.andInvalidate(id);
+      commit.commitAndInvalidate(id);
     } while (System.nanoTime() - end < 0);
     return writes;
   }
@@ -170,6 +170,6 @@ final class OutboxWrites {
   }
 
   private interface Commit {
-    void andInvalidate(int id) throws SQLException;
+    void commitAndInvalidate(int id) throws SQLException;
   }
 }

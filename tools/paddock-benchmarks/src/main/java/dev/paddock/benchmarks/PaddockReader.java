@@ -39,7 +39,7 @@ final class PaddockReader implements AsyncReader, InvalidatingReader {
   }
 
   /** Creates a reader with a near cache that has the default TTL. */
-  static PaddockReader near(StoreFactory store) {
+  static PaddockReader withNearCache(StoreFactory store) {
     return new PaddockReader(store, true);
   }
 

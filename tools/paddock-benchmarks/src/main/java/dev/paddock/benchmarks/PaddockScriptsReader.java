@@ -17,14 +17,14 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 final class PaddockScriptsReader extends ScriptsReader {
   private static final byte[] PLAIN_CHANNELS = {'P'};
-  private static final byte[] NO = {'0'};
+  private static final byte[] FLAG_OFF = {'0'};
   private static final byte[] EMPTY = {};
 
   PaddockScriptsReader(String uri) {
     super(uri, LuaScript.ofPaddock("get_or_acquire.lua"), LuaScript.ofPaddock("fill.lua"));
   }
 
-  private static byte[] millis(long value) {
+  private static byte[] encodeMillis(long value) {
     return LuaScript.bytes(String.format(Locale.ROOT, "%016d", value));
   }
 
@@ -51,11 +51,11 @@ final class PaddockScriptsReader extends ScriptsReader {
             ScriptOutputType.VALUE,
             keys,
             grant,
-            millis(LuaScript.LEASE_MILLIS),
+            encodeMillis(LuaScript.LEASE_MILLIS),
             LuaScript.bytes(10 * LuaScript.LEASE_MILLIS),
-            millis(WallClock.micros() / 1000 + LuaScript.LEASE_MILLIS),
+            encodeMillis(WallClock.micros() / 1000 + LuaScript.LEASE_MILLIS),
             LuaScript.bytes("NORMAL"),
-            NO,
+            FLAG_OFF,
             EMPTY,
             PLAIN_CHANNELS);
     String[] answer = new String(granted, UTF_8).split(" ", 6);

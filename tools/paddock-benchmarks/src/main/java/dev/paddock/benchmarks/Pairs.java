@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 
 /** Paired samples of Paddock and a baseline. Both samples of a pair ran the same workload. */
 final class Pairs {
-  private final List<Double> ours = new ArrayList<>();
+  private final List<Double> paddockSamples = new ArrayList<>();
   private final List<Double> baselines = new ArrayList<>();
 
   static Pairs of(double our, double baseline) {
@@ -21,16 +21,16 @@ final class Pairs {
   }
 
   void add(double our, double baseline) {
-    ours.add(our);
+    paddockSamples.add(our);
     baselines.add(baseline);
   }
 
   int size() {
-    return ours.size();
+    return paddockSamples.size();
   }
 
   double paddockMedian() {
-    return median(array(ours));
+    return median(array(paddockSamples));
   }
 
   double baselineMedian() {
@@ -59,11 +59,15 @@ final class Pairs {
   }
 
   double[] differences() {
-    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) - baselines.get(i)).toArray();
+    return IntStream.range(0, size())
+        .mapToDouble(i -> paddockSamples.get(i) - baselines.get(i))
+        .toArray();
   }
 
   private double[] ratios() {
-    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) / baselines.get(i)).toArray();
+    return IntStream.range(0, size())
+        .mapToDouble(i -> paddockSamples.get(i) / baselines.get(i))
+        .toArray();
   }
 
   private static double[] array(List<Double> values) {

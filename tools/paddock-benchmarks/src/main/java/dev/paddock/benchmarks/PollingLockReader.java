@@ -23,13 +23,13 @@ final class PollingLockReader implements Reader {
   private final RedisClient client;
   private final StatefulRedisConnection<byte[], byte[]> connection;
   private final RedisCommands<byte[], byte[]> redis;
-  private final String release;
+  private final String releaseSha;
 
   PollingLockReader(String uri) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
-    release = redis.scriptLoad(LuaScript.COMPARE_AND_DELETE);
+    releaseSha = redis.scriptLoad(LuaScript.COMPARE_AND_DELETE);
   }
 
   @Override
@@ -49,7 +49,7 @@ final class PollingLockReader implements Reader {
           value = source.load();
           redis.set(key, value, SetArgs.Builder.px(LuaScript.TTL_MILLIS));
         }
-        redis.evalsha(release, ScriptOutputType.INTEGER, new byte[][] {lock}, token);
+        redis.evalsha(releaseSha, ScriptOutputType.INTEGER, new byte[][] {lock}, token);
         return value;
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

@@ -27,13 +27,13 @@ final class PollingLocker implements Locker {
   private final RedisClient client;
   private final StatefulRedisConnection<byte[], byte[]> connection;
   private final RedisCommands<byte[], byte[]> redis;
-  private final String release;
+  private final String releaseSha;
 
   PollingLocker(String uri) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
-    release = redis.scriptLoad(LuaScript.COMPARE_AND_DELETE);
+    releaseSha = redis.scriptLoad(LuaScript.COMPARE_AND_DELETE);
   }
 
   @Override
@@ -52,7 +52,8 @@ final class PollingLocker implements Locker {
 
       @Override
       public void release() {
-        Long deleted = redis.evalsha(release, ScriptOutputType.INTEGER, new byte[][] {key}, owner);
+        Long deleted =
+            redis.evalsha(releaseSha, ScriptOutputType.INTEGER, new byte[][] {key}, owner);
         if (deleted != 1) {
           throw new IllegalStateException("a lock was lost before its release");
         }

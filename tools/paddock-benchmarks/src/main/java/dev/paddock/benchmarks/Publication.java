@@ -19,8 +19,8 @@ final class Publication {
   static final String CHART = "images/benchmark.svg";
   static final String PERFORMANCE = "reference/performance.md";
   static final String COMPARISON = "reference/comparison.md";
-  static final String BEGIN = "<!-- benchmark:begin -->";
-  static final String END = "<!-- benchmark:end -->";
+  static final String BLOCK_BEGIN = "<!-- benchmark:begin -->";
+  static final String BLOCK_END = "<!-- benchmark:end -->";
 
   private Publication() {}
 
@@ -47,7 +47,7 @@ final class Publication {
     }
     Path stored = docs.resolve(JSON);
     Results published = Files.exists(stored) ? read(stored) : null;
-    Results results = published == null ? read(json) : published.with(read(json));
+    Results results = published == null ? read(json) : published.mergedWith(read(json));
     List<String> problems = results.problems(published);
     if (!problems.isEmpty()) {
       throw new BenchmarkException(
@@ -81,12 +81,14 @@ final class Publication {
   private static void replaceGeneratedBlock(Map<Path, String> files, Path page, String generated)
       throws IOException {
     String text = Files.readString(page);
-    int begin = text.indexOf(BEGIN);
-    int end = text.indexOf(END);
-    if (begin < 0 || end < begin || begin != text.lastIndexOf(BEGIN)) {
-      throw new BenchmarkException(page + " needs one " + BEGIN + " followed by " + END, null);
+    int begin = text.indexOf(BLOCK_BEGIN);
+    int end = text.indexOf(BLOCK_END);
+    if (begin < 0 || end < begin || begin != text.lastIndexOf(BLOCK_BEGIN)) {
+      throw new BenchmarkException(
+          page + " needs one " + BLOCK_BEGIN + " followed by " + BLOCK_END, null);
     }
     files.put(
-        page, text.substring(0, begin) + BEGIN + "\n\n" + generated + "\n" + text.substring(end));
+        page,
+        text.substring(0, begin) + BLOCK_BEGIN + "\n\n" + generated + "\n" + text.substring(end));
   }
 }

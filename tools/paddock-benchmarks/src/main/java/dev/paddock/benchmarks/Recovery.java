@@ -33,7 +33,7 @@ final class Recovery {
   private static final int TIMEOUT_TICKS = 200;
   private static final int QUERY_TICKS = 50;
   private static final int STALL_TICKS = 1_500;
-  private static final int OBSERVED_TICKS = 10 * TIMEOUT_TICKS;
+  private static final int TICKS_AFTER_STALL = 10 * TIMEOUT_TICKS;
   private static final int TICKS_PER_CALL = 5;
 
   private final Testbed testbed;
@@ -93,19 +93,19 @@ final class Recovery {
   static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
     Recovery run = new Recovery(testbed);
     try {
-      return run.lines();
+      return run.runTrials();
     } finally {
       run.callers.shutdownNow();
       run.instances.forEach(AnnotatedReader::close);
     }
   }
 
-  private List<ResultLine> lines() throws InterruptedException {
-    List<Trial> ours = trials(true);
-    List<Trial> plain = trials(false);
+  private List<ResultLine> runTrials() throws InterruptedException {
+    List<Trial> ours = prepareTrials(true);
+    List<Trial> plain = prepareTrials(false);
     List<Trial> all = Stream.concat(ours.stream(), plain.stream()).toList();
     long next = System.nanoTime();
-    for (int i = 0; i < STALL_TICKS + OBSERVED_TICKS; i++) {
+    for (int i = 0; i < STALL_TICKS + TICKS_AFTER_STALL; i++) {
       next += tick.toNanos();
       NANOSECONDS.sleep(next - System.nanoTime());
       for (Trial trial : all) {
@@ -116,7 +116,7 @@ final class Recovery {
     int longest = ours.stream().mapToInt(trial -> trial.uncachedTicks).max().orElseThrow();
     return List.of(
         Rows.recoveryTime(testbed.scale()).of(tick.multipliedBy(longest).toNanos() / 1e6),
-        Rows.STUCK_KEYS.ofCounts(countUncached(ours), countUncached(plain)),
+        Rows.UNCACHED_KEYS.ofCounts(countUncached(ours), countUncached(plain)),
         Rows.RECOVERY_ERRORS.ofCounts(errors(ours), errors(plain)));
   }
 
@@ -124,7 +124,7 @@ final class Recovery {
    * Starts a fleet and returns its trials. Each instance first runs one load at normal speed, so
    * that Paddock knows the usual load time.
    */
-  private List<Trial> trials(boolean withPaddock) {
+  private List<Trial> prepareTrials(boolean withPaddock) {
     List<AnnotatedReader> fleet = new ArrayList<>();
     for (int i = 0; i < testbed.scale().processes(); i++) {
       AnnotatedReader instance = new AnnotatedReader(testbed.server().uri(), withPaddock);

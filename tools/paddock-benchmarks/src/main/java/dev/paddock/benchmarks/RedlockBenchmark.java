@@ -39,21 +39,21 @@ final class RedlockBenchmark implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 60;
 
   // These Redis key and field names are specified in docs/internals/protocol.md.
-  private static final byte[] COUNTERS = LuaScript.bytes("pdk:{redlock}:c");
-  private static final byte[] EPOCH = LuaScript.bytes("pdk:{redlock}:e");
-  private static final byte[] FINGERPRINT = LuaScript.bytes("f");
+  private static final byte[] COUNTERS_KEY = LuaScript.bytes("pdk:{redlock}:c");
+  private static final byte[] EPOCH_KEY = LuaScript.bytes("pdk:{redlock}:e");
+  private static final byte[] FINGERPRINT_FIELD = LuaScript.bytes("f");
   private static final byte[] SCRIPTS_ONLY_KEY = LuaScript.bytes("pdk:{redlock}:l:by-hand");
 
-  private static final int BUCKETS = 1024;
-  private static final String NAME = "quorum";
-  private static final byte[] BUCKET =
-      LuaScript.bytes(SlotHash.getSlot(LuaScript.bytes(NAME)) % BUCKETS);
+  private static final int COUNTER_BUCKETS = 1024;
+  private static final String LOCK_NAME = "quorum";
+  private static final byte[] COUNTER_FIELD =
+      LuaScript.bytes(SlotHash.getSlot(LuaScript.bytes(LOCK_NAME)) % COUNTER_BUCKETS);
 
   private static final byte[] BASELINE_KEY = LuaScript.bytes("bare:lock");
   private static final byte[] BASELINE_COUNTERS = LuaScript.bytes("bare:counters");
 
   /** The baseline's script: takes the lock if it is free, and returns a new fencing token. */
-  private static final byte[] BASELINE_VOTE =
+  private static final byte[] BASELINE_SCRIPT =
       LuaScript.bytes(
           "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then"
               + " return redis.call('HINCRBY', KEYS[2], ARGV[3], 1) end"
@@ -64,8 +64,8 @@ final class RedlockBenchmark implements AutoCloseable {
   private final LeaseLock leases;
   private final RedisClient client = RedisClient.create();
   private final List<RedisAsyncCommands<byte[], byte[]>> servers = new ArrayList<>();
-  private final String baselineVoteSha;
-  private final String voteSha;
+  private final String baselineSha;
+  private final String acquireSha;
   private final String commitSha;
   private final byte[] fingerprint;
 
@@ -74,12 +74,12 @@ final class RedlockBenchmark implements AutoCloseable {
     for (String uri : uris) {
       servers.add(client.connect(ByteArrayCodec.INSTANCE, RedisURI.create(uri)).async());
     }
-    baselineVoteSha = sendToAll(redis -> redis.scriptLoad(BASELINE_VOTE)).get(0);
+    baselineSha = sendToAll(redis -> redis.scriptLoad(BASELINE_SCRIPT)).get(0);
     byte[] vote = LuaScript.ofRedlock("redlock_acquire.lua");
     byte[] commit = LuaScript.ofRedlock("redlock_commit.lua");
-    voteSha = sendToAll(redis -> redis.scriptLoad(vote)).get(0);
+    acquireSha = sendToAll(redis -> redis.scriptLoad(vote)).get(0);
     commitSha = sendToAll(redis -> redis.scriptLoad(commit)).get(0);
-    fingerprint = sendToAll(redis -> redis.hget(EPOCH, FINGERPRINT)).get(0);
+    fingerprint = sendToAll(redis -> redis.hget(EPOCH_KEY, FINGERPRINT_FIELD)).get(0);
   }
 
   /**
@@ -89,7 +89,7 @@ final class RedlockBenchmark implements AutoCloseable {
    */
   Reply.RedlockTimes measure(boolean commit, int pairs) throws Exception {
     setCounters(0);
-    long callsBefore = scriptCalls();
+    long callsBefore = totalScriptCalls();
     List<Long> nanos = new ArrayList<>();
     List<Long> baselineNanos = new ArrayList<>();
     List<Long> scriptsOnlyNanos = new ArrayList<>();
@@ -105,7 +105,7 @@ final class RedlockBenchmark implements AutoCloseable {
       scriptsOnlyNanos.add(timeScriptsOnly(commit));
     }
     pingAll();
-    double calls = (scriptCalls() - callsBefore) / (double) (pairs * servers.size());
+    double calls = (totalScriptCalls() - callsBefore) / (double) (pairs * servers.size());
     return new Reply.RedlockTimes(nanos, baselineNanos, scriptsOnlyNanos, calls - (commit ? 3 : 2));
   }
 
@@ -113,7 +113,7 @@ final class RedlockBenchmark implements AutoCloseable {
     long start = System.nanoTime();
     Lease lease =
         leases
-            .tryAcquire(NAME, OPTIONS)
+            .tryAcquire(LOCK_NAME, OPTIONS)
             .orElseThrow(() -> new IllegalStateException("could not acquire an uncontended lock"));
     long nanos = System.nanoTime() - start;
     LeaseOutcome outcome = lease.release();
@@ -127,9 +127,9 @@ final class RedlockBenchmark implements AutoCloseable {
     long start = System.nanoTime();
     byte[] owner = LuaScript.bytes(UUID.randomUUID().toString());
     byte[][] keys = {BASELINE_KEY, BASELINE_COUNTERS};
-    byte[][] args = {owner, LuaScript.bytes(LuaScript.LEASE_MILLIS), BUCKET};
+    byte[][] args = {owner, LuaScript.bytes(LuaScript.LEASE_MILLIS), COUNTER_FIELD};
     List<Long> votes =
-        sendToAll(redis -> redis.evalsha(baselineVoteSha, ScriptOutputType.INTEGER, keys, args));
+        sendToAll(redis -> redis.evalsha(baselineSha, ScriptOutputType.INTEGER, keys, args));
     long nanos = System.nanoTime() - start;
     if (votes.contains(0L)) {
       throw new IllegalStateException("could not acquire an uncontended lock");
@@ -141,24 +141,24 @@ final class RedlockBenchmark implements AutoCloseable {
   private long timeScriptsOnly(boolean commit) throws Exception {
     long start = System.nanoTime();
     byte[] owner = LuaScript.bytes(UUID.randomUUID().toString());
-    byte[][] keys = {SCRIPTS_ONLY_KEY, COUNTERS, EPOCH};
+    byte[][] keys = {SCRIPTS_ONLY_KEY, COUNTERS_KEY, EPOCH_KEY};
     byte[][] vote = {
       owner,
       LuaScript.bytes(LuaScript.LEASE_MILLIS),
       LuaScript.bytes(System.currentTimeMillis() + LuaScript.LEASE_MILLIS),
       LuaScript.bytes("NOBODY"),
-      BUCKET,
+      COUNTER_FIELD,
       fingerprint
     };
     byte[] greatest =
         this.<List<byte[]>>sendToAll(
-                redis -> redis.evalsha(voteSha, ScriptOutputType.MULTI, keys, vote))
+                redis -> redis.evalsha(acquireSha, ScriptOutputType.MULTI, keys, vote))
             .stream()
             .map(reply -> parseToken(reply, "GRANTED"))
             .max(Arrays::compare)
             .orElseThrow();
     if (commit) {
-      byte[][] args = {owner, greatest, BUCKET, fingerprint};
+      byte[][] args = {owner, greatest, COUNTER_FIELD, fingerprint};
       this.<List<byte[]>>sendToAll(
               redis -> redis.evalsha(commitSha, ScriptOutputType.MULTI, keys, args))
           .forEach(reply -> parseToken(reply, "OK"));
@@ -200,7 +200,7 @@ final class RedlockBenchmark implements AutoCloseable {
    */
   private void setCounters(int step) throws Exception {
     long greatest = 1;
-    for (byte[] counter : sendToAll(redis -> redis.hget(COUNTERS, BUCKET))) {
+    for (byte[] counter : sendToAll(redis -> redis.hget(COUNTERS_KEY, COUNTER_FIELD))) {
       greatest =
           counter == null
               ? greatest
@@ -209,13 +209,13 @@ final class RedlockBenchmark implements AutoCloseable {
     List<CompletableFuture<?>> answers = new ArrayList<>();
     for (int i = 0; i < servers.size(); i++) {
       byte[] counter = LuaScript.bytes(greatest + (long) i * step);
-      answers.add(servers.get(i).hset(COUNTERS, BUCKET, counter).toCompletableFuture());
+      answers.add(servers.get(i).hset(COUNTERS_KEY, COUNTER_FIELD, counter).toCompletableFuture());
     }
     CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
         .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  private long scriptCalls() throws Exception {
+  private long totalScriptCalls() throws Exception {
     return sendToAll(redis -> redis.info("commandstats")).stream()
         .flatMap(String::lines)
         .filter(line -> line.startsWith(EVALSHA_STAT_PREFIX))

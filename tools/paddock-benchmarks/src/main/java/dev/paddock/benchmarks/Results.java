@@ -70,7 +70,7 @@ record Results(
   }
 
   /** Adds a later run's benchmarks, in place of their earlier results. */
-  Results with(Results later) {
+  Results mergedWith(Results later) {
     List<String> replaced = later.benchmarks();
     if (replaced.containsAll(benchmarks())) {
       return later;
@@ -82,7 +82,7 @@ record Results(
 
     List<Update> sources = new ArrayList<>();
     updates.forEach(update -> sources.add(update.without(replaced)));
-    replaced.stream().map(later::source).distinct().forEach(sources::add);
+    replaced.stream().map(later::runThatMeasured).distinct().forEach(sources::add);
     sources.removeIf(update -> update.benchmarks.isEmpty());
     return new Results(
         new JsonReport(
@@ -98,7 +98,7 @@ record Results(
         sources);
   }
 
-  private Update source(String benchmark) {
+  private Update runThatMeasured(String benchmark) {
     Update first = Update.of(run, benchmarks());
     for (Update update : updates) {
       if (update.benchmarks.contains(benchmark)) {
@@ -147,7 +147,7 @@ record Results(
   }
 
   private List<Row> expectedRows(String benchmark) {
-    Scale scale = source(benchmark).quick ? Scale.quickRun(1) : Scale.fullRun(1);
+    Scale scale = runThatMeasured(benchmark).quick ? Scale.quickRun(1) : Scale.fullRun(1);
     return Rows.all(scale).stream()
         .filter(row -> row.benchmark().title().equals(benchmark))
         .toList();

@@ -109,9 +109,9 @@ final class Rows {
       registerRow(
           Benchmark.CONTENTION, "JVM CPU time per hold", "JVM CPU per acquisition", "us", null);
 
-  static final Row SPRING_1 =
+  static final Row SPRING_HIT_1 =
       registerRow(Benchmark.SPRING, "hit, 1 thread", "/s", ratioAtLeast(0.95));
-  static final Row SPRING_16 =
+  static final Row SPRING_HIT_16 =
       registerRow(Benchmark.SPRING, "hit, 16 threads", "/s", ratioAtLeast(0.95));
   static final Row SPRING_COMMANDS =
       registerRow(Benchmark.SPRING, "commands per hit", "", atMost(1));
@@ -148,7 +148,7 @@ final class Rows {
   static final Row UNPROTECTED_MISS =
       registerRow(Benchmark.SPRING_OBSERVE, "miss, off", "/s", null);
 
-  static final Row STUCK_KEYS =
+  static final Row UNCACHED_KEYS =
       registerRow(Benchmark.RECOVERY, "hot keys that stay uncached", "", atMost(0));
   static final Row RECOVERY_ERRORS =
       registerRow(Benchmark.RECOVERY, "failed calls after the stall", "", null);
@@ -170,7 +170,7 @@ final class Rows {
       registerRow(Benchmark.SPRING_REFRESH, "hit, 16 threads", "/s", ratioAtLeast(0.95));
 
   static final Row OUTBOX = registerRow(Benchmark.OUTBOX, "write", "us", ratioAtMost(1.2));
-  static final Row OUTBOX_UNFLUSHED =
+  static final Row OUTBOX_ASYNC_COMMIT =
       registerRow(Benchmark.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
   static final Row OUTBOX_VS_NO_INSERT =
       registerRow(Benchmark.OUTBOX, "write, vs no INSERT", "us", null);
@@ -226,20 +226,20 @@ final class Rows {
           case CPU_BOUND -> ratioAtLeast(0.7);
         };
     return new Traffic(
-        named(Benchmark.SPRING_MIX, mix.label(), "/s", target),
-        named(Benchmark.SPRING_MIX, mix.label() + ", loads", "%", null));
+        newRow(Benchmark.SPRING_MIX, mix.label(), "/s", target),
+        newRow(Benchmark.SPRING_MIX, mix.label() + ", loads", "%", null));
   }
 
   static Clears clears(SpringClears.Rate rate) {
     return new Clears(
-        named(Benchmark.SPRING_CLEAR, rate.label() + ", loads", "", null),
-        named(Benchmark.SPRING_CLEAR, rate.label() + ", stale reads", "", null),
-        named(Benchmark.SPRING_CLEAR, rate.label() + ", mean", "ms", null),
-        named(Benchmark.SPRING_CLEAR, rate.label() + ", p99", "ms", null));
+        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", loads", "", null),
+        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", stale reads", "", null),
+        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", mean", "ms", null),
+        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", p99", "ms", null));
   }
 
-  static Row oldKeys(SpringDeletes.Change change) {
-    return named(Benchmark.SPRING_DELETE, "old keys, " + change.label(), "", null);
+  static Row staleKeys(SpringDeletes.Change change) {
+    return newRow(Benchmark.SPRING_DELETE, "old keys, " + change.label(), "", null);
   }
 
   static Row burst(Scale scale) {
@@ -286,22 +286,23 @@ final class Rows {
   }
 
   static Row lockRate(Scale scale) {
-    return contended(scale, "holds", "throughput", "/s", ratioAtLeast(1.5));
+    return contendedLockRow(scale, "holds", "throughput", "/s", ratioAtLeast(1.5));
   }
 
   static Row lockHandover(Scale scale) {
-    return contended(scale, "hand-over p50", "handover p50", "ms", ratioAtMost(0.8));
+    return contendedLockRow(scale, "hand-over p50", "handover p50", "ms", ratioAtMost(0.8));
   }
 
   static Row lockWait(Scale scale) {
-    return contended(scale, "longest wait", "max wait", "ms", ratioAtMost(0.25));
+    return contendedLockRow(scale, "longest wait", "max wait", "ms", ratioAtMost(0.25));
   }
 
   static Row lockCommands(Scale scale) {
-    return contended(scale, "commands a hold", "commands", "", atMost(6));
+    return contendedLockRow(scale, "commands a hold", "commands", "", atMost(6));
   }
 
-  private static Row contended(Scale scale, String id, String label, String unit, Target target) {
+  private static Row contendedLockRow(
+      Scale scale, String id, String label, String unit, Target target) {
     return new Row(
         Benchmark.LEASE,
         scale.processes() + " JVMs x " + LockSample.THREADS + ", " + id,
@@ -364,7 +365,7 @@ final class Rows {
       all.addAll(List.of(rows.loads(), rows.staleReads(), rows.mean(), rows.p99()));
     }
     for (SpringDeletes.Change change : SpringDeletes.Change.values()) {
-      all.add(oldKeys(change));
+      all.add(staleKeys(change));
     }
     Herds.sizes(scale).forEach(size -> all.add(herdScale(size)));
     all.addAll(Outages.rows(scale));
@@ -380,7 +381,7 @@ final class Rows {
         .anyMatch(row -> row.matches(line));
   }
 
-  private static Row named(Benchmark benchmark, String id, String unit, @Nullable Target target) {
+  private static Row newRow(Benchmark benchmark, String id, String unit, @Nullable Target target) {
     return new Row(benchmark, id, id, unit, target);
   }
 

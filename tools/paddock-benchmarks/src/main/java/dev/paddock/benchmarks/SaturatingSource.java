@@ -19,7 +19,7 @@ final class SaturatingSource implements Reader.Source {
   private static final class Query {
     final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     long ageNanos;
-    long workNanos;
+    long workDoneNanos;
   }
 
   private final Queue<Query> running = new ConcurrentLinkedQueue<>();
@@ -33,7 +33,7 @@ final class SaturatingSource implements Reader.Source {
   }
 
   /** Starts a query, which completes with false if it times out. */
-  CompletableFuture<Boolean> start() {
+  CompletableFuture<Boolean> startQuery() {
     Query query = new Query();
     running.add(query);
     return query.finished;
@@ -41,7 +41,7 @@ final class SaturatingSource implements Reader.Source {
 
   @Override
   public byte[] load() {
-    if (!start().join()) {
+    if (!startQuery().join()) {
       throw new QueryTimeoutException("the query was cancelled after its timeout");
     }
     return Worker.value();
@@ -52,8 +52,8 @@ final class SaturatingSource implements Reader.Source {
     List<Query> queries = List.copyOf(running);
     for (Query query : queries) {
       query.ageNanos += nanos;
-      query.workNanos += stalled ? 0 : nanos / queries.size();
-      boolean finished = query.workNanos >= workNanos;
+      query.workDoneNanos += stalled ? 0 : nanos / queries.size();
+      boolean finished = query.workDoneNanos >= workNanos;
       if (finished || query.ageNanos >= timeoutNanos) {
         running.remove(query);
         query.finished.complete(finished);

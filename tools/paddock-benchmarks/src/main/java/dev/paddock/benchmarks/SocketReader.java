@@ -19,7 +19,7 @@ import redis.clients.jedis.Protocol.Command;
  */
 final class SocketReader implements StoringReader {
   private final HostAndPort server;
-  private final Queue<Connection> open = new ConcurrentLinkedQueue<>();
+  private final Queue<Connection> openConnections = new ConcurrentLinkedQueue<>();
   private final ThreadLocal<Connection> threadConnection = ThreadLocal.withInitial(this::connect);
 
   SocketReader(String uri) {
@@ -29,7 +29,7 @@ final class SocketReader implements StoringReader {
 
   private Connection connect() {
     Connection connection = new Connection(server);
-    open.add(connection);
+    openConnections.add(connection);
     return connection;
   }
 
@@ -55,6 +55,6 @@ final class SocketReader implements StoringReader {
 
   @Override
   public void close() {
-    open.forEach(Connection::close);
+    openConnections.forEach(Connection::close);
   }
 }

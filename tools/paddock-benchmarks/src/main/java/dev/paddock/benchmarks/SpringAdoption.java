@@ -11,7 +11,8 @@ import java.util.List;
 
 /** Measures hits and a thundering herd through {@code @Cacheable}, with and without Paddock. */
 final class SpringAdoption {
-  private static final List<Contender> SIDES = List.of(Contender.ADOPTED, Contender.PLAIN_SPRING);
+  private static final List<Contender> CONTENDERS =
+      List.of(Contender.ADOPTED, Contender.PLAIN_SPRING);
 
   private SpringAdoption() {}
 
@@ -20,18 +21,18 @@ final class SpringAdoption {
     try (WorkerProcess worker = testbed.startWorker()) {
       warmUp(testbed, worker, Contender.ADOPTED);
       lines.add(
-          Rows.SPRING_1.of(
+          Rows.SPRING_HIT_1.of(
               Throughput.compare(
                   testbed, worker, Contender.ADOPTED, Contender.PLAIN_SPRING, 1, false)));
       lines.add(
-          Rows.SPRING_16.of(
+          Rows.SPRING_HIT_16.of(
               Throughput.compare(
                   testbed, worker, Contender.ADOPTED, Contender.PLAIN_SPRING, 16, false)));
     }
     Pairs commands = new Pairs();
     commands.add(commandsPerHit(testbed, true), commandsPerHit(testbed, false));
     lines.add(Rows.SPRING_COMMANDS.of(commands));
-    lines.add(herd(testbed));
+    lines.add(measureHerdLoads(testbed));
     return lines;
   }
 
@@ -58,11 +59,12 @@ final class SpringAdoption {
     }
   }
 
-  private static ResultLine herd(Testbed testbed) throws IOException, InterruptedException {
+  private static ResultLine measureHerdLoads(Testbed testbed)
+      throws IOException, InterruptedException {
     Scale scale = testbed.scale();
     List<WorkerProcess> fleet = testbed.fleet(scale.processes());
     for (WorkerProcess worker : fleet) {
-      for (Contender contender : SIDES) {
+      for (Contender contender : CONTENDERS) {
         // Make one call to start the application, so that no JVM is late for the first herd.
         Herds.run(testbed, List.of(worker), contender, 1, 0);
       }

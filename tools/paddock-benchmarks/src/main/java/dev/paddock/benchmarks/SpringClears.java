@@ -28,11 +28,11 @@ final class SpringClears {
     LOW("every second", 5);
 
     private final String label;
-    private final double loadTimesApart;
+    private final double intervalInLoadTimes;
 
-    Rate(String label, double loadTimesApart) {
+    Rate(String label, double intervalInLoadTimes) {
       this.label = label;
-      this.loadTimesApart = loadTimesApart;
+      this.intervalInLoadTimes = intervalInLoadTimes;
     }
 
     String label() {
@@ -40,16 +40,16 @@ final class SpringClears {
     }
   }
 
-  private final class Side implements AutoCloseable {
+  private final class Fixture implements AutoCloseable {
     final RedisServerProcess server = RedisServerProcess.start();
     final VersionedRow row = new VersionedRow("page");
     final AtomicInteger lastClearedVersion = new AtomicInteger();
     final AtomicInteger staleReads = new AtomicInteger();
-    final double[] millis = new double[reads];
+    final double[] readMillis = new double[reads];
     final AnnotatedReader reader;
     final AnnotatedReader writer;
 
-    Side(boolean withPaddock) {
+    Fixture(boolean withPaddock) {
       reader = new AnnotatedReader(server.uri(), withPaddock);
       writer = new AnnotatedReader(server.uri(), withPaddock);
       for (int i = 0; i < WARM_UP_ROUNDS; i++) {
@@ -59,7 +59,7 @@ final class SpringClears {
     }
 
     void clear() {
-      int version = row.change();
+      int version = row.incrementVersion();
       writer.clear();
       lastClearedVersion.accumulateAndGet(version, Math::max);
     }
@@ -70,11 +70,11 @@ final class SpringClears {
       if (row.read(reader, loadNanos) < due) {
         staleReads.incrementAndGet();
       }
-      millis[number] = (System.nanoTime() - start) / 1e6;
+      readMillis[number] = (System.nanoTime() - start) / 1e6;
     }
 
     double meanMillis() {
-      return Arrays.stream(millis).average().orElseThrow();
+      return Arrays.stream(readMillis).average().orElseThrow();
     }
 
     @Override
@@ -102,11 +102,11 @@ final class SpringClears {
   }
 
   private List<ResultLine> compare(Rate rate) throws InterruptedException {
-    try (Side ours = new Side(true);
-        Side plain = new Side(false)) {
+    try (Fixture ours = new Fixture(true);
+        Fixture plain = new Fixture(false)) {
       Timeline timeline = new Timeline();
-      plan(timeline, ours, rate);
-      plan(timeline, plain, rate);
+      scheduleCalls(timeline, ours, rate);
+      scheduleCalls(timeline, plain, rate);
       timeline.play();
       Rows.Clears rows = Rows.clears(rate);
       return List.of(
@@ -114,18 +114,21 @@ final class SpringClears {
           rows.staleReads().ofCounts(ours.staleReads.get(), plain.staleReads.get()),
           rows.mean().of(Pairs.of(ours.meanMillis(), plain.meanMillis())),
           rows.p99()
-              .of(Pairs.of(Pairs.quantile(0.99, ours.millis), Pairs.quantile(0.99, plain.millis))));
+              .of(
+                  Pairs.of(
+                      Pairs.quantile(0.99, ours.readMillis),
+                      Pairs.quantile(0.99, plain.readMillis))));
     }
   }
 
-  private void plan(Timeline timeline, Side side, Rate rate) {
+  private void scheduleCalls(Timeline timeline, Fixture side, Rate rate) {
     long gap = loadNanos / READS_PER_LOAD_TIME;
     for (int i = 0; i < reads; i++) {
       int number = i;
       timeline.scheduleAt(i * gap, () -> side.read(number));
     }
     SplittableRandom random = new SplittableRandom(SEED);
-    double meanGap = rate.loadTimesApart * loadNanos;
+    double meanGap = rate.intervalInLoadTimes * loadNanos;
     for (long due = 0; due < reads * gap; due += Math.round(meanGap * random.nextExponential())) {
       timeline.scheduleAt(due, side::clear);
     }

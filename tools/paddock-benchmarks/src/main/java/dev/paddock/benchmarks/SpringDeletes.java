@@ -62,17 +62,18 @@ final class SpringDeletes {
       List<ResultLine> lines = new ArrayList<>();
       for (Change change : Change.values()) {
         Timeline timeline = new Timeline();
-        List<VersionedRow> ourRows = run.plan(timeline, change, ours, "adopted");
-        List<VersionedRow> plainRows = run.plan(timeline, change, plain, "plain");
+        List<VersionedRow> ourRows = run.scheduleCalls(timeline, change, ours, "adopted");
+        List<VersionedRow> plainRows = run.scheduleCalls(timeline, change, plain, "plain");
         timeline.play();
         lines.add(
-            Rows.oldKeys(change).ofCounts(countStale(ourRows, ours), countStale(plainRows, plain)));
+            Rows.staleKeys(change)
+                .ofCounts(countStale(ourRows, ours), countStale(plainRows, plain)));
       }
       return lines;
     }
   }
 
-  private List<VersionedRow> plan(
+  private List<VersionedRow> scheduleCalls(
       Timeline timeline, Change change, AnnotatedReader reader, String side) {
     SplittableRandom random = new SplittableRandom(SEED);
     List<VersionedRow> rows = new ArrayList<>();
@@ -102,7 +103,7 @@ final class SpringDeletes {
   }
 
   private void save(VersionedRow row, AnnotatedReader reader, boolean evicts) {
-    row.change();
+    row.incrementVersion();
     if (evicts) {
       reader.evict(row.key());
     } else {

@@ -30,9 +30,9 @@ final class SpringMisses {
       List.of(Contender.ADOPTED, Contender.PLAIN_SPRING);
   private static final List<Contender> MINIMAL_ADOPTED_AND_PLAIN =
       List.of(Contender.MINIMAL_WRITER, Contender.ADOPTED, Contender.PLAIN_SPRING);
-  private static final String COUNT_VALUES =
+  private static final String COUNT_VALUES_SCRIPT =
       "return redis.call('DBSIZE') - #redis.call('KEYS', 'pdk:adopted:*')";
-  private static final String POPULATE =
+  private static final String POPULATE_SCRIPT =
       "for i = 0, ARGV[1] - 1 do redis.call('SET', ARGV[2] .. i, ARGV[3]) end";
 
   private record Calls(long count, long nanos) {}
@@ -60,7 +60,7 @@ final class SpringMisses {
   }
 
   private record Rounds(List<Map<Contender, Sample>> all) {
-    Pairs against(Contender baseline, ToDoubleFunction<Sample> value) {
+    Pairs adoptedVersus(Contender baseline, ToDoubleFunction<Sample> value) {
       return of(Contender.ADOPTED, baseline, value);
     }
 
@@ -76,8 +76,8 @@ final class SpringMisses {
 
     List<ResultLine> cost(Rows.Cost rows, Contender baseline) {
       return List.of(
-          rows.cpu().of(against(baseline, Sample::cpuMicrosPerCall)),
-          rows.allocation().of(against(baseline, Sample::bytesPerCall)));
+          rows.cpu().of(adoptedVersus(baseline, Sample::cpuMicrosPerCall)),
+          rows.allocation().of(adoptedVersus(baseline, Sample::bytesPerCall)));
     }
   }
 
@@ -97,7 +97,7 @@ final class SpringMisses {
   /** Measures misses, hits, puts, evictions and clears on an adopted cache, in a new worker JVM. */
   static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {
-      return new SpringMisses(testbed, worker).lines();
+      return new SpringMisses(testbed, worker).measureAll();
     }
   }
 
@@ -118,8 +118,8 @@ final class SpringMisses {
             sides,
             WARM_UP_ROUNDS,
             scale.throughputPairs(),
-            contender -> misses(contender, scale.coldKeys(), LOAD_MICROS));
-    Rounds hits = compare("hits", sides, WARM_UP_ROUNDS, scale.fillPairs(), this::hits);
+            contender -> timeMisses(contender, scale.coldKeys(), LOAD_MICROS));
+    Rounds hits = compare("hits", sides, WARM_UP_ROUNDS, scale.fillPairs(), this::timeHits);
     return List.of(
         Rows.OBSERVED_HIT.of(
             hits.of(Contender.OBSERVED, Contender.PLAIN_SPRING, Sample::perSecond)),
@@ -131,7 +131,7 @@ final class SpringMisses {
             misses.of(Contender.UNPROTECTED, Contender.PLAIN_SPRING, Sample::perSecond)));
   }
 
-  private List<ResultLine> lines() throws InterruptedException {
+  private List<ResultLine> measureAll() throws InterruptedException {
     int few = scale.throughputPairs();
     int many = scale.fillPairs();
     Rounds misses =
@@ -140,7 +140,7 @@ final class SpringMisses {
             MINIMAL_ADOPTED_AND_PLAIN,
             WARM_UP_ROUNDS,
             few,
-            contender -> misses(contender, scale.coldKeys(), LOAD_MICROS));
+            contender -> timeMisses(contender, scale.coldKeys(), LOAD_MICROS));
     Rounds absences =
         compare(
             "absent rows", MINIMAL_ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, few, this::timeAbsentReads);
@@ -150,23 +150,27 @@ final class SpringMisses {
             ADOPTED_AND_PLAIN,
             0,
             few,
-            contender -> misses(contender, scale.coldKeys() / 4, SLOW_LOAD_MICROS));
-    Rounds hits = compare("hits", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::hits);
+            contender -> timeMisses(contender, scale.coldKeys() / 4, SLOW_LOAD_MICROS));
+    Rounds hits = compare("hits", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::timeHits);
     Rounds evictions =
-        compare("evictions", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::evictions);
-    Rounds puts = compare("puts", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::puts);
-    Rounds clears = compare("clears", ADOPTED_AND_PLAIN, 1, few, this::clear);
+        compare("evictions", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::timeEvictions);
+    Rounds puts = compare("puts", ADOPTED_AND_PLAIN, WARM_UP_ROUNDS, many, this::timePuts);
+    Rounds clears = compare("clears", ADOPTED_AND_PLAIN, 1, few, this::timeClear);
 
     List<ResultLine> lines = new ArrayList<>();
-    lines.add(Rows.SPRING_MISS.of(misses.against(Contender.PLAIN_SPRING, Sample::perSecond)));
-    lines.add(Rows.SPRING_ABSENT.of(absences.against(Contender.PLAIN_SPRING, Sample::perSecond)));
-    lines.add(Rows.springClear(scale).of(clears.against(Contender.PLAIN_SPRING, Sample::millis)));
-    lines.add(Rows.MISS_VS_MINIMAL.of(misses.against(Contender.MINIMAL_WRITER, Sample::perSecond)));
+    lines.add(Rows.SPRING_MISS.of(misses.adoptedVersus(Contender.PLAIN_SPRING, Sample::perSecond)));
     lines.add(
-        Rows.ABSENT_VS_MINIMAL.of(absences.against(Contender.MINIMAL_WRITER, Sample::perSecond)));
-    lines.add(Rows.SLOW_MISS.of(slow.against(Contender.PLAIN_SPRING, Sample::perSecond)));
-    lines.add(Rows.EVICTION.of(evictions.against(Contender.PLAIN_SPRING, Sample::perSecond)));
-    lines.add(Rows.PUT.of(puts.against(Contender.PLAIN_SPRING, Sample::perSecond)));
+        Rows.SPRING_ABSENT.of(absences.adoptedVersus(Contender.PLAIN_SPRING, Sample::perSecond)));
+    lines.add(
+        Rows.springClear(scale).of(clears.adoptedVersus(Contender.PLAIN_SPRING, Sample::millis)));
+    lines.add(
+        Rows.MISS_VS_MINIMAL.of(misses.adoptedVersus(Contender.MINIMAL_WRITER, Sample::perSecond)));
+    lines.add(
+        Rows.ABSENT_VS_MINIMAL.of(
+            absences.adoptedVersus(Contender.MINIMAL_WRITER, Sample::perSecond)));
+    lines.add(Rows.SLOW_MISS.of(slow.adoptedVersus(Contender.PLAIN_SPRING, Sample::perSecond)));
+    lines.add(Rows.EVICTION.of(evictions.adoptedVersus(Contender.PLAIN_SPRING, Sample::perSecond)));
+    lines.add(Rows.PUT.of(puts.adoptedVersus(Contender.PLAIN_SPRING, Sample::perSecond)));
     lines.addAll(hits.cost(Rows.HIT_COST, Contender.PLAIN_SPRING));
     lines.addAll(misses.cost(Rows.MISS_COST, Contender.PLAIN_SPRING));
     lines.addAll(misses.cost(Rows.MISS_COST_VS_MINIMAL, Contender.MINIMAL_WRITER));
@@ -209,7 +213,8 @@ final class SpringMisses {
         after.allocatedBytes() - before.allocatedBytes());
   }
 
-  private Calls misses(Contender contender, int keys, long loadMicros) throws InterruptedException {
+  private Calls timeMisses(Contender contender, int keys, long loadMicros)
+      throws InterruptedException {
     long nanos = callWorker(coldReads(contender, keys, loadMicros), Reply.FillTimes.class).nanos();
     awaitFills(keys);
     return new Calls(keys, nanos);
@@ -226,7 +231,7 @@ final class SpringMisses {
     return new Request.Fills(contender, "miss-" + round++ + "-", keys, THREADS, loadMicros);
   }
 
-  private Calls hits(Contender contender) throws InterruptedException {
+  private Calls timeHits(Contender contender) throws InterruptedException {
     Reply.HitCount hits =
         callWorker(
             new Request.Hits(contender, THREADS, false, scale.sampleMillis()),
@@ -235,10 +240,11 @@ final class SpringMisses {
   }
 
   /** Times evictions until the keys are gone, because Spring evicts in the background. */
-  private Calls evictions(Contender contender) throws InterruptedException {
+  private Calls timeEvictions(Contender contender) throws InterruptedException {
     String prefix = "evicted-" + round++ + "-";
     int keys = scale.coldKeys();
-    redis.command("EVAL", POPULATE, 0, keys, AnnotatedReader.KEY_PREFIX + prefix, Worker.value());
+    redis.command(
+        "EVAL", POPULATE_SCRIPT, 0, keys, AnnotatedReader.KEY_PREFIX + prefix, Worker.value());
     Request writes = new Request.Writes(contender, false, prefix, keys, THREADS);
     long nanos = callWorker(writes, Reply.Elapsed.class).nanos();
     long returned = System.nanoTime();
@@ -246,7 +252,7 @@ final class SpringMisses {
     return new Calls(keys, nanos + System.nanoTime() - returned);
   }
 
-  private Calls puts(Contender contender) throws InterruptedException {
+  private Calls timePuts(Contender contender) throws InterruptedException {
     int keys = scale.coldKeys();
     Request writes = new Request.Writes(contender, true, "put-" + round++ + "-", keys, THREADS);
     long nanos = callWorker(writes, Reply.Elapsed.class).nanos();
@@ -255,9 +261,9 @@ final class SpringMisses {
     return new Calls(keys, nanos + System.nanoTime() - returned);
   }
 
-  private Calls clear(Contender contender) throws InterruptedException {
+  private Calls timeClear(Contender contender) throws InterruptedException {
     redis.command(
-        "EVAL", POPULATE, 0, clearedKeys(scale), AnnotatedReader.KEY_PREFIX, Worker.value());
+        "EVAL", POPULATE_SCRIPT, 0, clearedKeys(scale), AnnotatedReader.KEY_PREFIX, Worker.value());
     long nanos = callWorker(new Request.Clear(contender), Reply.Elapsed.class).nanos();
     awaitKeys(0);
     return new Calls(1, nanos);
@@ -280,7 +286,7 @@ final class SpringMisses {
         expected + " keys", () -> redis.command("DBSIZE") instanceof Long keys && keys >= expected);
     await(
         expected + " values",
-        () -> Long.valueOf(expected).equals(redis.command("EVAL", COUNT_VALUES, 0)));
+        () -> Long.valueOf(expected).equals(redis.command("EVAL", COUNT_VALUES_SCRIPT, 0)));
   }
 
   private static void await(String state, BooleanSupplier reached) throws InterruptedException {

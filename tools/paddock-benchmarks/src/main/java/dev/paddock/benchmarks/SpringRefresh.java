@@ -21,9 +21,9 @@ import java.util.SplittableRandom;
  * same time, so the traffic cannot explain a difference in their results.
  */
 final class SpringRefresh {
-  static final Map<String, String> NEAR_EXPIRY = Map.of("early-refresh", "1");
+  static final Map<String, String> REFRESH_NEAR_EXPIRY = Map.of("early-refresh", "1");
 
-  private static final Map<String, String> AT_FRACTION = Map.of("early-refresh-at", "0.7");
+  private static final Map<String, String> REFRESH_AT_FRACTION = Map.of("early-refresh-at", "0.7");
   private static final int CALLS_PER_SECOND = 600;
   private static final int TTL_IN_LOAD_TIMES = 50;
   private static final long SEED = 1;
@@ -56,8 +56,8 @@ final class SpringRefresh {
   private List<ResultLine> compare(Testbed testbed) throws InterruptedException {
     Duration ttl = Duration.ofMillis(TTL_IN_LOAD_TIMES * scale.loadMillis());
     try (ZipfFleet baseline = new ZipfFleet(scale, ttl, Map.of());
-        ZipfFleet nearExpiry = new ZipfFleet(scale, ttl, NEAR_EXPIRY);
-        ZipfFleet atFraction = new ZipfFleet(scale, ttl, AT_FRACTION)) {
+        ZipfFleet nearExpiry = new ZipfFleet(scale, ttl, REFRESH_NEAR_EXPIRY);
+        ZipfFleet atFraction = new ZipfFleet(scale, ttl, REFRESH_AT_FRACTION)) {
       List<ZipfFleet> fleets = List.of(baseline, nearExpiry, atFraction);
       // Ramp up the rate, because a new JVM with empty caches would fall behind and time out.
       for (int divisor : List.of(8, 4, 2, 1)) {
@@ -72,11 +72,11 @@ final class SpringRefresh {
           "  without: "
               + without
               + "\n  "
-              + NEAR_EXPIRY
+              + REFRESH_NEAR_EXPIRY
               + ": "
               + near
               + "\n  "
-              + AT_FRACTION
+              + REFRESH_AT_FRACTION
               + ": "
               + at);
       List<ResultLine> lines = new ArrayList<>(lines(Rows.EARLY_REFRESH, near, without));
@@ -97,7 +97,7 @@ final class SpringRefresh {
       int instance = random.nextInt(scale.processes());
       int key = popularity.draw(random);
       boolean secondMethod = random.nextBoolean();
-      fleets.forEach(fleet -> fleet.call(instance, key, secondMethod));
+      fleets.forEach(fleet -> fleet.startCall(instance, key, secondMethod));
     }
   }
 

@@ -52,24 +52,25 @@ final class SpringWaiting {
     try (WebShop ours = new WebShop(testbed.server().port(), true, LONG_TIMEOUT);
         WebShop plain = new WebShop(testbed.server().port(), false, LONG_TIMEOUT)) {
       testbed.log("  open-in-view");
-      lines.addAll(run.openInView(ours, plain));
+      lines.addAll(run.measureOpenInView(ours, plain));
       testbed.log("  never-cached results");
-      lines.add(run.neverCached(ours, plain));
+      lines.add(run.measureNeverCached(ours, plain));
     }
     testbed.log("  hung Redis");
-    lines.addAll(run.hungRedis());
+    lines.addAll(run.measureHungRedis());
     return lines;
   }
 
-  private List<ResultLine> openInView(WebShop ours, WebShop plain) throws InterruptedException {
+  private List<ResultLine> measureOpenInView(WebShop ours, WebShop plain)
+      throws InterruptedException {
     WebRequest protectedPage = thread -> ours.servePage(thread % 2 == 0);
     WebRequest plainPage = thread -> plain.servePage(thread % 2 == 0);
-    long ourErrors = traffic(WEB_THREADS, scale.warmUpMillis(), protectedPage).errors();
-    long plainErrors = traffic(WEB_THREADS, scale.warmUpMillis(), plainPage).errors();
+    long ourErrors = runTraffic(WEB_THREADS, scale.warmUpMillis(), protectedPage).errors();
+    long plainErrors = runTraffic(WEB_THREADS, scale.warmUpMillis(), plainPage).errors();
     Pairs rates = new Pairs();
     for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
-      Sample with = traffic(WEB_THREADS, sampleMillis, protectedPage);
-      Sample without = traffic(WEB_THREADS, sampleMillis, plainPage);
+      Sample with = runTraffic(WEB_THREADS, sampleMillis, protectedPage);
+      Sample without = runTraffic(WEB_THREADS, sampleMillis, plainPage);
       rates.add(with.perSecond(), without.perSecond());
       ourErrors += with.errors();
       plainErrors += without.errors();
@@ -83,15 +84,15 @@ final class SpringWaiting {
    * Measures a method whose results are vetoed. Each sample uses a new key, so it includes the
    * first callers, which wait because Paddock has not yet seen a veto for that key.
    */
-  private ResultLine neverCached(WebShop ours, WebShop plain) throws InterruptedException {
+  private ResultLine measureNeverCached(WebShop ours, WebShop plain) throws InterruptedException {
     Pairs rates = new Pairs();
     for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
       int key = i;
       Sample with =
-          traffic(
+          runTraffic(
               QUOTE_THREADS, sampleMillis, t -> ours.readUncachedQuote(key, scale.loadMillis()));
       Sample without =
-          traffic(
+          runTraffic(
               QUOTE_THREADS, sampleMillis, t -> plain.readUncachedQuote(key, scale.loadMillis()));
       if (with.errors() + without.errors() > 0) {
         throw new BenchmarkException("a call of a never-cached method failed", null);
@@ -101,9 +102,9 @@ final class SpringWaiting {
     return Rows.NEVER_CACHED.of(rates);
   }
 
-  private List<ResultLine> hungRedis() throws InterruptedException {
-    Outage ours = outage(true);
-    Outage plain = outage(false);
+  private List<ResultLine> measureHungRedis() throws InterruptedException {
+    Outage ours = measureOutage(true);
+    Outage plain = measureOutage(false);
     Pairs millis = new Pairs();
     millis.add(ours.secondHerdMillis(), plain.secondHerdMillis());
     return List.of(
@@ -114,15 +115,15 @@ final class SpringWaiting {
   private record Outage(int loads, double secondHerdMillis) {}
 
   /** Freezes Redis, sends one herd that runs into the timeouts, and then times a second herd. */
-  private Outage outage(boolean withPaddock) throws InterruptedException {
+  private Outage measureOutage(boolean withPaddock) throws InterruptedException {
     try (RedisServerProcess server = RedisServerProcess.start();
         WebShop shop = new WebShop(server.port(), withPaddock, SHORT_TIMEOUT)) {
-      shop.post(-1, 0);
+      shop.readPost(-1, 0);
       server.pause();
       try {
-        herd(shop, 0);
+        runHerd(shop, 0);
         long start = System.nanoTime();
-        herd(shop, OUTAGE_KEYS);
+        runHerd(shop, OUTAGE_KEYS);
         return new Outage(shop.maxLoadsPerPost(), (System.nanoTime() - start) / 1e6);
       } finally {
         server.resume();
@@ -130,15 +131,15 @@ final class SpringWaiting {
     }
   }
 
-  private void herd(WebShop shop, int firstKey) throws InterruptedException {
-    WebRequest read = thread -> shop.post(firstKey + thread % OUTAGE_KEYS, scale.loadMillis());
-    if (traffic(OUTAGE_CALLERS, 0, read).errors() > 0) {
+  private void runHerd(WebShop shop, int firstKey) throws InterruptedException {
+    WebRequest read = thread -> shop.readPost(firstKey + thread % OUTAGE_KEYS, scale.loadMillis());
+    if (runTraffic(OUTAGE_CALLERS, 0, read).errors() > 0) {
       throw new BenchmarkException("a call failed in spite of a lenient error handler", null);
     }
   }
 
   /** Starts all threads together. Each repeats the request for {@code millis}, at least once. */
-  private static Sample traffic(int threads, long millis, WebRequest request)
+  private static Sample runTraffic(int threads, long millis, WebRequest request)
       throws InterruptedException {
     LongAdder served = new LongAdder();
     LongAdder errors = new LongAdder();

@@ -14,7 +14,7 @@ final class Table {
   static final String NO_DIFFERENCE = "no measurable difference";
   static final String UNRESOLVED = "unresolved";
 
-  private static final String RULE = "-".repeat(120);
+  private static final String SEPARATOR_LINE = "-".repeat(120);
   private static final String LAYOUT = "%-48s %14s %14s %6s %15s  %-13s %s";
 
   private Table() {}
@@ -25,19 +25,19 @@ final class Table {
     text.add(
         String.format(
             LAYOUT, "benchmark", "Paddock", "baseline", "ratio", "95% interval", "target", "met"));
-    if (lines.stream().anyMatch(HeadlineResult::includes)) {
-      text.add(RULE);
+    if (lines.stream().anyMatch(HeadlineResult::isHeadline)) {
+      text.add(SEPARATOR_LINE);
     }
     for (HeadlineResult result : HeadlineResult.ALL) {
       result.findIn(lines).ifPresent(line -> text.add(row(result.description(), line)));
     }
     String benchmark = "";
     for (ResultLine line : lines) {
-      if (HeadlineResult.includes(line)) {
+      if (HeadlineResult.isHeadline(line)) {
         continue;
       }
       if (!line.benchmark().equals(benchmark)) {
-        text.add(RULE);
+        text.add(SEPARATOR_LINE);
         benchmark = line.benchmark();
       }
       text.add(row(name(line), line));
@@ -53,7 +53,14 @@ final class Table {
       met = line.missed() ? "NO" : "yes";
     }
     return String.format(
-            LAYOUT, name, paddock(line), baseline(line), ratio(line), interval(line), target, met)
+            LAYOUT,
+            name,
+            paddockCell(line),
+            baselineCell(line),
+            ratio(line),
+            interval(line),
+            target,
+            met)
         + (line.showsNoDifference() ? " (" + NO_DIFFERENCE + ")" : "");
   }
 
@@ -61,11 +68,11 @@ final class Table {
     return line.benchmark() + ": " + line.label();
   }
 
-  static String paddock(ResultLine line) {
+  static String paddockCell(ResultLine line) {
     return Rows.isBaselineOnly(line) ? "-" : value(line.paddock(), line.unit());
   }
 
-  static String baseline(ResultLine line) {
+  static String baselineCell(ResultLine line) {
     return Rows.isBaselineOnly(line)
         ? value(line.paddock(), line.unit())
         : value(line.baseline(), line.unit());

@@ -40,15 +40,17 @@ record Target(Quantity of, Direction sense, double limit) {
   public String toString() {
     return (of == Quantity.RATIO ? "ratio " : "")
         + (sense == Direction.AT_MOST ? "<= " : ">= ")
-        + number();
+        + formatLimit();
   }
 
   /** Returns the short form for the documentation, such as ≤1.2× for a ratio. */
-  String symbol() {
-    return (sense == Direction.AT_MOST ? "≤" : "≥") + number() + (of == Quantity.RATIO ? "×" : "");
+  String shortForm() {
+    return (sense == Direction.AT_MOST ? "≤" : "≥")
+        + formatLimit()
+        + (of == Quantity.RATIO ? "×" : "");
   }
 
-  private String number() {
+  private String formatLimit() {
     return BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString();
   }
 }

@@ -170,7 +170,7 @@ final class UserServerBenchmark implements AutoCloseable {
     stages.put("hit", this::hit);
     stages.put("fill", this::fill);
     stages.put("herd", this::herd);
-    stages.put("lease hand-over", this::handOver);
+    stages.put("lease hand-over", this::measureLockHandOver);
     List<StageResult> all = new ArrayList<>();
     for (Map.Entry<String, Stage> stage : stages.entrySet()) {
       if (!unmeasured.isEmpty()) {
@@ -368,7 +368,7 @@ final class UserServerBenchmark implements AutoCloseable {
     return took;
   }
 
-  private StageResult handOver() throws InterruptedException {
+  private StageResult measureLockHandOver() throws InterruptedException {
     chooseLockName();
     int times = Math.max(10, rounds / 4);
     double[] ours = new double[times];
@@ -445,25 +445,25 @@ final class UserServerBenchmark implements AutoCloseable {
   private void chooseLockName() {
     for (int i = 0; i < MAX_NAME_ATTEMPTS && !counterIsOurs; i++) {
       leaseName = prefix + "lease" + i;
-      fencingCounterKey = counterOf(leaseName);
+      fencingCounterKey = counterKeyOf(leaseName);
       counterIsOurs = redis.exists(fencingCounterKey.getBytes(UTF_8)) == 0;
     }
   }
 
   /** Returns the key of a lock's fencing counter. The 1,024 counters are 16 hash slots apart. */
-  private static String counterOf(String name) {
+  private static String counterKeyOf(String name) {
     int slot = SlotHash.getSlot(name) % 1024 * 16;
     for (int i = 0; ; i++) {
       String key = Integer.toString(i, 36);
       if (SlotHash.getSlot(key) == slot) {
-        String fence = fenceOf(key);
+        String fence = fenceKeyOf(key);
         return "pdk:lease:" + fence.substring(fence.indexOf('{'), fence.indexOf('}') + 1);
       }
     }
   }
 
   /** Returns {@code pdk:fence:{TAG}:key}, which contains the hash tag for the key's slot. */
-  private static String fenceOf(String key) {
+  private static String fenceKeyOf(String key) {
     for (byte[] each : FencedWrite.raiseFloor(key.getBytes(UTF_8), 1).keys()) {
       String name = new String(each, UTF_8);
       if (name.startsWith("pdk:fence:{")) {
@@ -476,7 +476,7 @@ final class UserServerBenchmark implements AutoCloseable {
   private void removeKeys() {
     for (String value : createdKeys) {
       redis.unlink(value.getBytes(UTF_8));
-      redis.unlink(("pdk:" + fenceOf(value).substring("pdk:fence:".length())).getBytes(UTF_8));
+      redis.unlink(("pdk:" + fenceKeyOf(value).substring("pdk:fence:".length())).getBytes(UTF_8));
     }
     if (!fencingCounterKey.isEmpty()) {
       redis.unlink((fencingCounterKey + ":" + leaseName).getBytes(UTF_8));

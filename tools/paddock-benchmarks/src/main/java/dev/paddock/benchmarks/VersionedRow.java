@@ -17,7 +17,7 @@ final class VersionedRow {
     this.key = key;
   }
 
-  int change() {
+  int incrementVersion() {
     return version.incrementAndGet();
   }
 

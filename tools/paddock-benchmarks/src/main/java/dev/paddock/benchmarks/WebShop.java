@@ -38,7 +38,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class WebShop implements AutoCloseable {
   private static final Duration TTL = Duration.ofMillis(500);
   private static final long CONTROLLER_MILLIS = 10;
-  private static final long MENU_MILLIS = 20;
+  private static final long MENU_LOAD_MILLIS = 20;
 
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
@@ -128,7 +128,7 @@ final class WebShop implements AutoCloseable {
     service.find(
         prefix + "menu",
         () -> {
-          MILLISECONDS.sleep(MENU_MILLIS);
+          MILLISECONDS.sleep(MENU_LOAD_MILLIS);
           return String.valueOf(database.queryForObject("select 'menu'", String.class));
         });
   }
@@ -137,7 +137,7 @@ final class WebShop implements AutoCloseable {
     service.quote(prefix + id, millis);
   }
 
-  void post(int id, long millis) {
+  void readPost(int id, long millis) {
     try {
       service.find(
           prefix + id,

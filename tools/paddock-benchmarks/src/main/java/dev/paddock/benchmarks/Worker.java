@@ -91,7 +91,7 @@ final class Worker implements AutoCloseable {
       case POLLING_LOCK -> new PollingLockReader(uri);
       case JEDIS -> new PaddockReader(JedisRedis.connect(uri));
       case PLAIN_JEDIS -> new SocketReader(uri);
-      case PADDOCK_NEAR -> PaddockReader.near(LettuceRedis.connect(uri));
+      case PADDOCK_NEAR -> PaddockReader.withNearCache(LettuceRedis.connect(uri));
       case CAFFEINE -> new CaffeineReader();
       case SPRING -> new SpringReader(uri, false);
       case SPRING_LOCKING -> new SpringReader(uri, true);
@@ -99,7 +99,10 @@ final class Worker implements AutoCloseable {
       case ADOPTED -> new AnnotatedReader(uri, true);
       case ADOPTED_REFRESHING ->
           new AnnotatedReader(
-              uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), SpringRefresh.NEAR_EXPIRY);
+              uri,
+              true,
+              Duration.ofMillis(LuaScript.TTL_MILLIS),
+              SpringRefresh.REFRESH_NEAR_EXPIRY);
       case OBSERVED -> AnnotatedReader.withProtection(uri, "observe");
       case UNPROTECTED -> AnnotatedReader.withProtection(uri, "off");
       case MINIMAL_WRITER -> AnnotatedReader.withMinimalWriter(uri);
@@ -132,12 +135,12 @@ final class Worker implements AutoCloseable {
       } else if (request instanceof Request.Burst burst) {
         return Bursts.run((AsyncReader) reader(burst.contender()), burst);
       } else if (request instanceof Request.Fills fills) {
-        return fills(fills, reader(fills.contender())::read);
+        return measureFills(fills, reader(fills.contender())::read);
       } else if (request instanceof Request.AbsentReads absences) {
         Request.Fills reads = absences.reads();
-        return fills(reads, ((AnnotatedReader) reader(reads.contender()))::readAbsent);
+        return measureFills(reads, ((AnnotatedReader) reader(reads.contender()))::readAbsent);
       } else if (request instanceof Request.Writes writes) {
-        return writes(writes, (AnnotatedReader) reader(writes.contender()));
+        return measureWrites(writes, (AnnotatedReader) reader(writes.contender()));
       } else if (request instanceof Request.MixedCalls mixed) {
         return runMix(mixed, (AnnotatedReader) reader(mixed.contender()));
       } else if (request instanceof Request.Usage) {
@@ -145,7 +148,7 @@ final class Worker implements AutoCloseable {
       } else if (request instanceof Request.Clear clear) {
         return clear((AnnotatedReader) reader(clear.contender()));
       } else if (request instanceof Request.Herd herd) {
-        return herd(herd);
+        return measureHerd(herd);
       } else if (request instanceof Request.InvalidateDuringLoad race) {
         return invalidateDuringLoad(race);
       } else if (request instanceof Request.MeasureHeap heap) {
@@ -234,7 +237,7 @@ final class Worker implements AutoCloseable {
     void read(String key, Reader.Source source) throws Exception;
   }
 
-  private Reply fills(Request.Fills request, ColdRead reader) throws Exception {
+  private Reply measureFills(Request.Fills request, ColdRead reader) throws Exception {
     AtomicInteger loads = new AtomicInteger();
     Reader.Source source =
         () -> {
@@ -265,24 +268,24 @@ final class Worker implements AutoCloseable {
     return new Reply.FillTimes(all, Pairs.median(nanos));
   }
 
-  private Reply writes(Request.Writes request, AnnotatedReader reader) throws Exception {
+  private Reply measureWrites(Request.Writes request, AnnotatedReader reader) throws Exception {
     byte[] value = value();
     IntConsumer write =
         request.puts()
             ? n -> reader.put(request.prefix() + n, value)
             : n -> reader.evict(request.prefix() + n);
-    return new Reply.Elapsed(time(request.count(), request.threads(), write));
+    return new Reply.Elapsed(timeCallsNanos(request.count(), request.threads(), write));
   }
 
   private Reply runMix(Request.MixedCalls request, AnnotatedReader reader) throws Exception {
     AtomicInteger loads = new AtomicInteger();
     List<Runnable> calls = request.mix().calls(reader, request.count(), request.seed(), loads);
     long cpuBefore = usage.total().cpuNanos();
-    long nanos = time(calls.size(), request.mix().threads(), n -> calls.get(n).run());
+    long nanos = timeCallsNanos(calls.size(), request.mix().threads(), n -> calls.get(n).run());
     return new Reply.MixResult(nanos, loads.get(), usage.total().cpuNanos() - cpuBefore);
   }
 
-  private long time(int count, int width, IntConsumer call) throws Exception {
+  private long timeCallsNanos(int count, int width, IntConsumer call) throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Void> task =
         () -> {
@@ -310,7 +313,7 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  private Reply herd(Request.Herd request) throws Exception {
+  private Reply measureHerd(Request.Herd request) throws Exception {
     long cpuBefore = CpuClock.nanos();
     Reader reader = reader(request.contender());
     ConcurrentLinkedQueue<Long> loadEnds = new ConcurrentLinkedQueue<>();

@@ -72,7 +72,7 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   void destroy() {
-    process.destroy();
+    process.killWithoutWaiting();
   }
 
   @Override

@@ -75,7 +75,7 @@ final class ZipfFleet implements AutoCloseable {
     }
   }
 
-  void call(int instance, int key, boolean secondMethod) {
+  void startCall(int instance, int key, boolean secondMethod) {
     threads.execute(
         () -> {
           try {

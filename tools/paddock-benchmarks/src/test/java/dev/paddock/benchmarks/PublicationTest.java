@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class PublicationTest {
   private static final String PAGE =
-      "Before\n" + Publication.BEGIN + "\nobsolete\n" + Publication.END + "\nAfter\n";
+      "Before\n" + Publication.BLOCK_BEGIN + "\nobsolete\n" + Publication.BLOCK_END + "\nAfter\n";
 
   @TempDir private Path docs;
   private final ByteArrayOutputStream messages = new ByteArrayOutputStream();
@@ -45,7 +45,7 @@ final class PublicationTest {
   @Test
   void tables_showTheLeadingResultsAndCountAllMisses_andKeepTheProse() throws IOException {
     set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
-    set(Rows.SPRING_16, pairs(10_000, 9_481));
+    set(Rows.SPRING_HIT_16, pairs(10_000, 9_481));
     set(LibraryMetric.NEAR_1.row(Contender.CAFFEINE), pairs(1000, 700));
     set(Outages.rows(Scale.quickRun(1)).get(6), pairs(1, 7));
     set(Rows.HIT_16, pairs(100, 90, 93, 110));
@@ -139,7 +139,7 @@ final class PublicationTest {
   @Test
   void clearsAndDeletes_haveTablesOfTheirOwn() throws IOException {
     Row stale = Rows.clears(SpringClears.Rate.HIGH).staleReads();
-    Row old = Rows.oldKeys(SpringDeletes.Change.TWO_SAVES);
+    Row old = Rows.staleKeys(SpringDeletes.Change.TWO_SAVES);
     lines.replaceAll(line -> stale.matches(line) ? stale.ofCounts(0, 1228) : line);
     lines.replaceAll(line -> old.matches(line) ? old.ofCounts(9, 4) : line);
 
@@ -246,7 +246,7 @@ final class PublicationTest {
 
   @Test
   void pageWithoutMarkers_isRefused() throws IOException {
-    Files.writeString(docs.resolve(Publication.COMPARISON), Publication.BEGIN);
+    Files.writeString(docs.resolve(Publication.COMPARISON), Publication.BLOCK_BEGIN);
     assertRefused(publish(), "comparison.md needs one");
   }
 

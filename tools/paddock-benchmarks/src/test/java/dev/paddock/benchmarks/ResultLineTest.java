@@ -47,21 +47,21 @@ final class ResultLineTest {
 
   @Test
   void target_withinTheInterval_isUnresolvedOnEitherSide() {
-    ResultLine above = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 98, 99));
-    ResultLine below = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 99));
+    ResultLine above = Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 90, 98, 99));
+    ResultLine below = Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 90, 91, 99));
 
     assertThat(List.of(above, below)).extracting(ResultLine::reached).containsExactly(true, false);
     assertThat(List.of(above, below)).extracting(ResultLine::resolved).containsOnly(false);
     assertThat(List.of(above, below))
         .noneMatch(ResultLine::missed)
         .noneMatch(ResultLine::showsNoDifference);
-    assertThat(Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 94)).missed()).isTrue();
+    assertThat(Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 90, 91, 94)).missed()).isTrue();
   }
 
   @Test
   void outliers_amongManySamples_hideNeitherADifferenceNorAMiss() {
     ResultLine line =
-        Rows.SPRING_16.of(PublicationTest.pairs(100, 20, 80, 81, 82, 83, 84, 85, 86, 150));
+        Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 20, 80, 81, 82, 83, 84, 85, 86, 150));
 
     assertThat(line.max()).isEqualTo(1.5);
     assertThat(line.showsNoDifference()).isFalse();

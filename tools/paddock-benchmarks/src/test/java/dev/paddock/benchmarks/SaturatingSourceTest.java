@@ -25,7 +25,7 @@ final class SaturatingSourceTest {
   })
   void queries_shareTheCapacityUntilTheyTimeOut(
       int count, boolean stalled, int endMillis, boolean finished) {
-    var queries = Stream.generate(source::start).limit(count).toList();
+    var queries = Stream.generate(source::startQuery).limit(count).toList();
     for (int millis = 0; millis < endMillis; millis += 10) {
       assertThat(queries).noneMatch(CompletableFuture::isDone);
       source.advance(Duration.ofMillis(10).toNanos(), stalled);

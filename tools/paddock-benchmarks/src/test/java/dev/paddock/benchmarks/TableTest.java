@@ -39,7 +39,8 @@ final class TableTest {
   void keyResults_comeFirstAndOnce_withSpringAtTheTop() {
     Pairs pairs = PublicationTest.pairs(1, 2);
     String table =
-        Table.draw(List.of(Rows.HIT_1.of(pairs), Rows.HIT_16.of(pairs), Rows.SPRING_16.of(pairs)));
+        Table.draw(
+            List.of(Rows.HIT_1.of(pairs), Rows.HIT_16.of(pairs), Rows.SPRING_HIT_16.of(pairs)));
 
     assertThat(table)
         .containsSubsequence("Spring: hits", "Java API: hits", "hit: 1 thread")

@@ -49,7 +49,7 @@ public final class SimulatedOutboxTable implements OutboxStore {
 
   @Override
   public long nowMillis() throws SQLException {
-    connect();
+    failIfDown();
     return clock.getAsLong();
   }
 
@@ -110,14 +110,14 @@ public final class SimulatedOutboxTable implements OutboxStore {
     select(row -> isIn(row, ids) && row.state() == state).forEach(row -> rows.remove(idOf(row)));
   }
 
-  private void connect() throws SQLException {
+  private void failIfDown() throws SQLException {
     if (down.getAsBoolean()) {
       throw new SQLException("the database is down");
     }
   }
 
   private List<OutboxRow> select(Predicate<OutboxRow> where) throws SQLException {
-    connect();
+    failIfDown();
     return rows.values().stream().sorted(BY_DUE_TIME).filter(where).toList();
   }
 

@@ -15,7 +15,8 @@ import java.util.Set;
  * caller can use its own database connection for a load.
  */
 final class BlockingCallers {
-  private static final Set<String> CLAIMS = Set.of("claim", "claimInPlaceOf", "claimInProcess");
+  private static final Set<String> CLAIM_METHOD_NAMES =
+      Set.of("claim", "claimInPlaceOf", "claimInProcess");
 
   private BlockingCallers() {}
 
@@ -26,7 +27,7 @@ final class BlockingCallers {
             (self, method, args) -> {
               if (method.getName().equals("acquirePermit")) {
                 args[0] = true;
-              } else if (CLAIMS.contains(method.getName())) {
+              } else if (CLAIM_METHOD_NAMES.contains(method.getName())) {
                 args[1] = true;
               }
               return method.invoke(Coordinator.of(cache), args);

@@ -18,11 +18,11 @@ final class CacheCall {
   private final String description;
   private final long beganNanos;
   private final long localStartNanos;
-  private final long frozenAtStart;
+  private final long frozenNanosAtStart;
   private final long ownMinVersion;
   private final long fleetMinVersion;
-  private final long rollbacks;
-  private final boolean enabled;
+  private final long rollbacksAtStart;
+  private final boolean cacheEnabled;
   private int answerCount;
 
   CacheCall(CacheWorld world, CacheProcess process, String description) {
@@ -31,11 +31,11 @@ final class CacheCall {
     this.description = description;
     this.beganNanos = world.scheduler.now();
     this.fleetMinVersion = world.oracle.minVersion();
-    this.rollbacks = world.oracle.rollbacks();
+    this.rollbacksAtStart = world.oracle.redisRollbacks();
     this.ownMinVersion = process.ownMinVersion();
-    this.enabled = process.cache().isEnabled();
+    this.cacheEnabled = process.cache().isEnabled();
     this.localStartNanos = process.machine.nanoTime();
-    this.frozenAtStart = process.machine.frozenNanos();
+    this.frozenNanosAtStart = process.machine.totalFrozenNanos();
     world.trace.add(process.name, process.machine, () -> description);
   }
 
@@ -69,12 +69,12 @@ final class CacheCall {
   private long tookNanos() {
     return process.machine.nanoTime()
         - localStartNanos
-        - (process.machine.frozenNanos() - frozenAtStart);
+        - (process.machine.totalFrozenNanos() - frozenNanosAtStart);
   }
 
   /** Returns the oldest acceptable version. In an outage, only the process's own writes count. */
   private long oldestAllowedVersion() {
-    if (rollbacks != world.oracle.rollbacks()) {
+    if (rollbacksAtStart != world.oracle.redisRollbacks()) {
       return 0;
     }
     return process.storeFailedSince(beganNanos)
@@ -87,7 +87,7 @@ final class CacheCall {
     if (value == null) {
       boolean possible = false;
       for (long version = Math.max(1, floor); version <= world.oracle.version(); version++) {
-        possible |= world.values.isAbsent(version);
+        possible |= world.values.isRowAbsent(version);
       }
       if (!possible) {
         world.reportViolation(
@@ -121,13 +121,13 @@ final class CacheCall {
   /** Reports a lookup that missed although Redis had a fresh value that it could use (I14). */
   void checkMiss(long loadStartMillis) {
     // Skip the check if the process was frozen, because the value may have expired meanwhile.
-    boolean frozen = process.machine.frozenNanos() > frozenAtStart;
+    boolean frozen = process.machine.totalFrozenNanos() > frozenNanosAtStart;
     if (!world.plan.has(Kind.SERVER_STEP)
         && !world.settings.tagged
         && !world.settings.twoSchemas
-        && enabled
+        && cacheEnabled
         && !frozen
-        && !process.mayDistrust(loadStartMillis, beganNanos)
+        && !process.mayRejectValue(loadStartMillis, beganNanos)
         && world.server.isFreshSince(beganNanos)) {
       world.reportViolation(
           Invariant.I14,
@@ -159,7 +159,7 @@ final class CacheCall {
 
   private void checkWait(CallOptions<String, String> options, Duration cap) {
     // Exempt calls that skip the cache, because they take as long as their loader does.
-    if (enabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
+    if (cacheEnabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
       world.reportViolation(
           Invariant.I11,
           description

@@ -81,7 +81,7 @@ final class CacheFinalChecks {
   /** Checks that an invalidation succeeds, and that every process then reads the current value. */
   private void checkCurrentValueServed() {
     operations.changeRow();
-    VersionOracle.WriteStart begun = world.oracle.begin();
+    VersionOracle.WriteStart begun = world.oracle.beginWrite();
     boolean[] invalidated = {false};
     CacheProcess first = processes.get(0);
     CacheCall call = operations.begin(first, "last invalidate");
@@ -160,7 +160,7 @@ final class CacheFinalChecks {
     world.runUntil(Duration.ofSeconds(10), () -> false);
     Cache<String, String> cache = processes.get(0).cache();
     CallOptions<String, String> options = callOptions();
-    if (world.values.isAbsent(world.oracle.version())) {
+    if (world.values.isRowAbsent(world.oracle.version())) {
       operations.changeRow();
     }
     Supplier<@Nullable String> row =

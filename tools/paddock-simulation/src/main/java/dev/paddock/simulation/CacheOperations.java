@@ -60,7 +60,7 @@ final class CacheOperations {
   void run(CacheProcess process, Step step) {
     if (!process.isOpen() || process.machine.isFrozen()) {
       if (step.kind() == Kind.CHANGE) {
-        oracle.change();
+        oracle.incrementVersion();
       }
       return;
     }
@@ -104,10 +104,9 @@ final class CacheOperations {
       }
       case FOREIGN_PUT -> {
         changeRow();
-        server.plainCommand(
-            "SET", server.valueKey.bytes(), values.newForeignValue(oracle.version()));
+        server.tryCommand("SET", server.valueKey.bytes(), values.newForeignValue(oracle.version()));
       }
-      case FOREIGN_EVICT -> server.plainCommand("DEL", server.valueKey.bytes());
+      case FOREIGN_EVICT -> server.tryCommand("DEL", server.valueKey.bytes());
       case LOOKUP -> lookup(process, cache);
       case CHANGE -> changeRow();
       case INVALIDATE, INVALIDATE_ALL, INVALIDATE_TAG, CLEAR -> invalidate(process, step);
@@ -132,7 +131,7 @@ final class CacheOperations {
       changeRow();
     }
     Kind kind = step.kind();
-    VersionOracle.WriteStart begun = oracle.begin();
+    VersionOracle.WriteStart begun = oracle.beginWrite();
     boolean many = kind == Kind.CLEAR || kind == Kind.INVALIDATE_TAG;
     if (many && settings.adopted) {
       clearAdopted(begun, step.amount() * 100_000);
@@ -172,7 +171,7 @@ final class CacheOperations {
     world.scheduler.after(
         pauseNanos,
         () -> {
-          if (server.plainCommand("DEL", server.valueKey.bytes())) {
+          if (server.tryCommand("DEL", server.valueKey.bytes())) {
             oracle.onWriteSucceeded(begun);
           }
         });
@@ -199,7 +198,7 @@ final class CacheOperations {
   }
 
   void changeRow() {
-    long version = oracle.change();
+    long version = oracle.incrementVersion();
     world.trace.add("source", () -> "is at version " + version);
   }
 

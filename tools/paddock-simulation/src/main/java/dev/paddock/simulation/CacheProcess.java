@@ -139,7 +139,7 @@ final class CacheProcess {
     } else if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
       putFailedNanos = world.scheduler.now();
     } else if (event instanceof CacheEvent.InvalidationQueued queued) {
-      lastQueuedTick = world.oracle.begin().tick();
+      lastQueuedTick = world.oracle.beginWrite().tick();
       requeued &= !queued.key().endsWith(KEY);
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow
         && overflow.key().endsWith(KEY)) {
@@ -176,7 +176,7 @@ final class CacheProcess {
   }
 
   /** Returns whether a call may reject a value because it could predate a dropped invalidation. */
-  boolean mayDistrust(long loadStartMillis, long callNanos) {
+  boolean mayRejectValue(long loadStartMillis, long callNanos) {
     if (invalidationDroppedMillis == 0) {
       return false;
     }
@@ -193,17 +193,17 @@ final class CacheProcess {
   }
 
   long ownMinVersion() {
-    return rollbacksAtLastWrite == world.oracle.rollbacks() ? ownMinVersion : 0;
+    return rollbacksAtLastWrite == world.oracle.redisRollbacks() ? ownMinVersion : 0;
   }
 
   void onWriteSucceeded(VersionOracle.WriteStart begun, boolean byTag) {
     long certain = world.oracle.endWriteAndGetMinVersion(begun);
-    if (begun.rollbacks() == world.oracle.rollbacks()) {
+    if (begun.rollbacks() == world.oracle.redisRollbacks()) {
       ownMinVersion =
-          rollbacksAtLastWrite == world.oracle.rollbacks()
+          rollbacksAtLastWrite == world.oracle.redisRollbacks()
               ? Math.max(ownMinVersion, certain)
               : certain;
-      rollbacksAtLastWrite = world.oracle.rollbacks();
+      rollbacksAtLastWrite = world.oracle.redisRollbacks();
     }
     if (world.config().returnWhenQueued() && lastQueuedTick > begun.tick()) {
       return;

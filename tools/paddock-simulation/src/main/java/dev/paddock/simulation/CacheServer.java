@@ -78,7 +78,7 @@ final class CacheServer {
                 key -> key.toString().startsWith(step.amount() % 3 == 1 ? "pdk:tag:" : "pdk:all:"))
             .forEach(key -> redis.command("DEL", key.bytes()));
       } else if (step.amount() % 2 == 0) {
-        redis.command("DEL", rules.record().bytes());
+        redis.command("DEL", rules.leaseKey().bytes());
         rules.onDataLost();
       } else {
         redis.command("DEL", valueKey.bytes());
@@ -88,7 +88,7 @@ final class CacheServer {
 
   /** Deletes the lease as an application's eviction does. Returns false if Redis refuses. */
   boolean revokeAdoptedLease() {
-    if (!plainCommand("DEL", AdoptedForm.leaseKey(valueKey.bytes()))) {
+    if (!tryCommand("DEL", AdoptedForm.leaseKey(valueKey.bytes()))) {
       return false;
     }
     if (rules != null) {
@@ -98,7 +98,7 @@ final class CacheServer {
   }
 
   /** Runs a command as the application would, and returns false if the server rejects it. */
-  boolean plainCommand(Object... words) {
+  boolean tryCommand(Object... words) {
     try {
       redis.command(words);
     } catch (RedisReplyException e) {

@@ -107,7 +107,7 @@ final class CacheSettings {
     maybeSetOption("holdOff", choices.millis(50, 800), CacheBuilder::holdOff);
     maybeSetOption(
         "outageTimeToLive", choices.zeroOrMillis(50, 2_000), CacheBuilder::outageTimeToLive);
-    maybeSetOption("otherwise", otherwise(), CacheBuilder::otherwise);
+    maybeSetOption("otherwise", randomOtherwise(), CacheBuilder::otherwise);
     maybeSetOption("enabled", random.nextInt(8) > 0, CacheBuilder::enabled);
   }
 
@@ -166,7 +166,7 @@ final class CacheSettings {
     }
   }
 
-  private Otherwise<String, String> otherwise() {
+  private Otherwise<String, String> randomOtherwise() {
     return random.nextBoolean() ? Otherwise.fallback(key -> FALLBACK) : Otherwise.loadDegraded();
   }
 
@@ -208,7 +208,7 @@ final class CacheSettings {
       options = options.maxWait(choices.zeroOrMillis(1, 2_000));
     }
     if (choices.shouldUse("CallOptions.otherwise")) {
-      options = options.otherwise(random.nextInt(3) == 0 ? Otherwise.fail() : otherwise());
+      options = options.otherwise(random.nextInt(3) == 0 ? Otherwise.fail() : randomOtherwise());
     }
     if (choices.shouldUse("CallOptions.allowStale")) {
       options = options.allowStale();

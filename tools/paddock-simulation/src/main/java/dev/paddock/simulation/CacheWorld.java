@@ -98,7 +98,7 @@ final class CacheWorld extends World {
 
     @Override
     void check(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
-      values.check(request);
+      values.checkStoreRequest(request);
       server.after(request, reply, error);
     }
   }
@@ -115,8 +115,8 @@ final class CacheWorld extends World {
   }
 
   @Override
-  String inputs() {
-    return super.inputs() + choices.inputs();
+  String describeInputs() {
+    return super.describeInputs() + choices.describeInputs();
   }
 
   @Override

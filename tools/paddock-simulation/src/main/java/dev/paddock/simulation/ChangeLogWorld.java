@@ -39,11 +39,11 @@ final class ChangeLogWorld extends OutboxWorld {
 
   private final boolean sharded;
   private long logDownUntilNanos;
-  private boolean slowForWriter;
+  private boolean logSlowForWriter;
   private boolean writerCutOff;
 
   /** A transaction's view of a row, and its start time on the process's clock. */
-  private record Snapshot(Pod pod, SourceRow row, String value, long sinceNanos) {}
+  private record Snapshot(Pod pod, SourceRow row, String value, long startNanos) {}
 
   ChangeLogWorld(Setup setup, boolean traced) {
     super(setup, traced, Invariant.I30);
@@ -52,17 +52,17 @@ final class ChangeLogWorld extends OutboxWorld {
   }
 
   private RequestFate fate(RedisRequest request) {
-    if (writerCutOff && slot(request.client()) == 0) {
+    if (writerCutOff && processOf(request.client()) == 0) {
       return RequestFate.LOST_REQUEST;
     }
     boolean forLog = request.keys().stream().map(RedisText::text).anyMatch(ChangeLog.KEY::equals);
     if (forLog && scheduler.now() < logDownUntilNanos) {
       return random.nextBoolean() ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
     }
-    if (forLog && slowForWriter && slot(request.client()) == 0) {
+    if (forLog && logSlowForWriter && processOf(request.client()) == 0) {
       return RequestFate.DELIVERED.delayed(SHORT_PAUSE.multipliedBy(3), Duration.ZERO);
     }
-    return network.fate(slot(request.client()), 0, request, () -> isRepeatable(request));
+    return network.decideFate(processOf(request.client()), 0, request, () -> isRepeatable(request));
   }
 
   @Override
@@ -78,7 +78,7 @@ final class ChangeLogWorld extends OutboxWorld {
   void afterCommand(RedisRequest request, @Nullable Object reply) {
     routes.forEach(
         (pod, route) -> {
-          if (pod.client.equals(request.client())) {
+          if (pod.connectionName.equals(request.client())) {
             route.onExecuted(RedisText.name(request));
           }
         });
@@ -121,7 +121,7 @@ final class ChangeLogWorld extends OutboxWorld {
           }
           boolean unlogged = routes.values().stream().anyMatch(each -> each.hasUnloggedChange);
           return route(pod)
-              .isUnchanged(key, snapshot.sinceNanos)
+              .isUnchanged(key, snapshot.startNanos)
               .thenCompose(
                   unchanged -> {
                     pod.trace(() -> "finds " + snapshot.value + (unchanged ? " current" : " late"));
@@ -130,7 +130,7 @@ final class ChangeLogWorld extends OutboxWorld {
                     } else if (unlogged || !route(pod).log.isAvailable()) {
                       uncheckedValues.add(snapshot.value);
                     }
-                    return source.<@Nullable String>delayed(pod, snapshot.value);
+                    return source.<@Nullable String>completeLater(pod, snapshot.value);
                   });
         };
     var unused = pod.call("get " + snapshot.value, pod.cache().getAsync(snapshot.row.key, loader));
@@ -138,14 +138,14 @@ final class ChangeLogWorld extends OutboxWorld {
 
   @Override
   void checkFreshness() {
-    runUntil(RECOVERY.plus(RECOVERY), () -> pods.stream().allMatch(this::usesLog));
+    runUntil(RECOVERY_TIME.plus(RECOVERY_TIME), () -> pods.stream().allMatch(this::usesLog));
     for (Pod pod : pods) {
       if (!usesLog(pod) || outbox(pod).isInOutage()) {
         reportViolation(Invariant.I32, pod.name + " has not noticed the end of an outage");
       }
     }
     for (SourceRow row : source.rows) {
-      String cached = cached(row);
+      String cached = readCachedValue(row);
       if (cached != null && uncheckedValues.contains(cached)) {
         var unused =
             pods.get(0).call("evict " + cached, pods.get(0).cache().invalidateAsync(row.key));
@@ -201,13 +201,13 @@ final class ChangeLogWorld extends OutboxWorld {
   /** Checks that an old value is not stored while the writer's log entry is still in transit. */
   private void checkSlowLog(SourceRow row) {
     Snapshot old = snapshot(pods.get(1), row);
-    slowForWriter = true;
+    logSlowForWriter = true;
     var unused = pods.get(0).call("deliver " + row.key, commit(row));
     pause(SHORT_PAUSE);
     if (loadAndCheckStored(old)) {
       reportViolation(Invariant.I30, old.value + " was stored during the delivery of its change");
     }
-    slowForWriter = false;
+    logSlowForWriter = false;
   }
 
   /** Checks that writers stop waiting for Redis after a failure, and resume once it is back. */
@@ -220,7 +220,7 @@ final class ChangeLogWorld extends OutboxWorld {
       reportViolation(Invariant.I32, pod.name + " lets the next writer wait in an outage too");
     }
     writerCutOff = false;
-    if (!runUntil(RECOVERY, () -> !outbox(pod).isInOutage())) {
+    if (!runUntil(RECOVERY_TIME, () -> !outbox(pod).isInOutage())) {
       reportViolation(Invariant.I32, pod.name + " has not noticed the end of an outage");
     }
   }
@@ -232,7 +232,7 @@ final class ChangeLogWorld extends OutboxWorld {
     Snapshot old = snapshot(pods.get(1), other);
     write(other);
     logDownUntilNanos = 0;
-    pause(RECOVERY.plus(SECOND));
+    pause(RECOVERY_TIME.plus(SECOND));
     if (loadAndCheckStored(old)) {
       reportViolation(Invariant.I30, old.value + " was stored after the change log had returned");
     }
@@ -243,7 +243,7 @@ final class ChangeLogWorld extends OutboxWorld {
     pause(SHORT_PAUSE);
     SimulatedOutbox.Transaction transaction =
         outbox(pod).insert(List.of(route(pod).invalidator().ofKey(pod.cache(), row.key)));
-    row.oracle.change();
+    row.oracle.incrementVersion();
     transaction.commit();
     return transaction.afterCommit();
   }
@@ -261,10 +261,10 @@ final class ChangeLogWorld extends OutboxWorld {
     load(snapshot);
     awaitAnswers();
     pause(SHORT_PAUSE);
-    return snapshot.value.equals(cached(snapshot.row));
+    return snapshot.value.equals(readCachedValue(snapshot.row));
   }
 
-  private @Nullable String cached(SourceRow row) {
+  private @Nullable String readCachedValue(SourceRow row) {
     Pod pod = pods.get(0);
     CompletableFuture<@Nullable String> value =
         pod.call("read " + row.key, pod.cache().getIfPresentAsync(row.key));

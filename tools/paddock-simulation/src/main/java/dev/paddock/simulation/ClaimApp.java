@@ -85,32 +85,33 @@ final class ClaimApp {
               }
               coordinator.onRead(bytes(key), found != null);
               return found == null
-                  ? claim(key, start, SharingScope.FLEET, null)
-                  : hit(key, start, found);
+                  ? loadOrWait(key, start, SharingScope.FLEET, null)
+                  : onHit(key, start, found);
             })
         .thenCompose(next -> next);
   }
 
-  private CompletableFuture<Boolean> hit(String key, long start, byte[] found) {
-    check(key, start, found);
+  private CompletableFuture<Boolean> onHit(String key, long start, byte[] found) {
+    checkFound(key, start, found);
     Refreshes refreshes = coordinator.refreshes();
     return refreshes == null || !refreshes.isDue(bytes(key), null, random.nextInt(8) == 0)
         ? DONE
-        : claim(key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
+        : loadOrWait(
+            key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
   }
 
-  private AppKey.Found<String> check(String key, long start, byte[] found) {
+  private AppKey.Found<String> checkFound(String key, long start, byte[] found) {
     pod.trace(() -> "finds " + text(found) + " in " + key);
     history.checkRead(pod, key, start, text(found));
     return new AppKey.Found<>(text(found));
   }
 
   private CompletableFuture<Boolean> loadWithoutRedis(String key, long start) {
-    return claim(
+    return loadOrWait(
         key, start, random.nextInt(4) == 0 ? SharingScope.CALLER : SharingScope.OUTAGE, null);
   }
 
-  private CompletableFuture<Boolean> claim(
+  private CompletableFuture<Boolean> loadOrWait(
       String key, long start, SharingScope reach, AppKey.@Nullable Hit<String> hit) {
     Claimant claimant =
         new Claimant(
@@ -119,14 +120,14 @@ final class ClaimApp {
             random.nextInt(8) == 0 ? world.choices.zeroOrMillis(1, 6_000).toNanos() : 0,
             random.nextInt(40) == 0);
     CompletableFuture<Boolean> cancelled =
-        random.nextInt(12) == 0 ? pause(3) : new CompletableFuture<>();
+        random.nextInt(12) == 0 ? pauseUpTo(3) : new CompletableFuture<>();
     SimulatedKey missed =
         new SimulatedKey(
             random.nextBoolean() ? cache : BlockingCallers.of(cache),
             key,
             reach,
             random.nextBoolean(),
-            found -> check(key, start, found),
+            found -> checkFound(key, start, found),
             null,
             null,
             () -> {});
@@ -162,27 +163,28 @@ final class ClaimApp {
       boolean refresh,
       CompletableFuture<Boolean> cancelled) {
     if (!open.isGranted()) {
-      return pause(20);
+      return pauseUpTo(20);
     }
-    Value value = history.value(pod, key, null);
-    value.refresh = refresh;
+    Value value = history.newValue(pod, key, null);
+    value.fromEarlyRefresh = refresh;
     pod.trace(() -> "loads " + value.text + " for " + key + " in reach of " + reach);
     if (reach == SharingScope.OUTAGE) {
       // Exempt the value from other processes' writes, which a load cannot see while Redis is down.
       value.unprotected = true;
-      return pause(world.loadMillis)
-          .thenCompose(loaded -> done(open.fill(bytes(value.text), world.ttl, DONE, false)));
+      return pauseUpTo(world.loadMillis)
+          .thenCompose(
+              loaded -> ignoreResult(open.fill(bytes(value.text), world.ttl, DONE, false)));
     }
     if (refresh && random.nextInt(4) == 0) {
       pod.trace(() -> "deletes " + key + " without Paddock");
-      pause(world.loadMillis).thenRun(() -> redis.remove(new KeyRange(key, false)));
+      pauseUpTo(world.loadMillis).thenRun(() -> redis.remove(new KeyRange(key, false)));
     }
     Load load = new Load(open, value);
     int millis = world.shouldInject(Kind.LONG_LOAD) ? 4_000 : world.loadMillis;
-    return pause(millis)
+    return pauseUpTo(millis)
         .thenCompose(loaded -> world.loadChangesItsKey() ? writeDuringLoad(load) : DONE)
-        .thenCompose(changed -> random.nextBoolean() ? pause(world.loadMillis) : DONE)
-        .thenCompose(ended -> end(load, cancelled));
+        .thenCompose(changed -> random.nextBoolean() ? pauseUpTo(world.loadMillis) : DONE)
+        .thenCompose(ended -> finishLoad(load, cancelled));
   }
 
   private CompletableFuture<Boolean> writeDuringLoad(Load load) {
@@ -195,7 +197,7 @@ final class ClaimApp {
     };
   }
 
-  private CompletableFuture<Boolean> end(Load load, CompletableFuture<Boolean> cancelled) {
+  private CompletableFuture<Boolean> finishLoad(Load load, CompletableFuture<Boolean> cancelled) {
     if (world.shouldInject(Kind.FAILING_LOAD)) {
       return failedFuture(new SQLException("the source failed"));
     }
@@ -207,8 +209,9 @@ final class ClaimApp {
       }
       case 3, 4, 5, 6 -> {
         load.open.defer();
-        yield pause(random.nextInt(4) == 0 ? 4_000 : 400)
-            .thenCompose(ended -> random.nextInt(4) == 0 ? done(load.open.skip()) : fill(load));
+        yield pauseUpTo(random.nextInt(4) == 0 ? 4_000 : 400)
+            .thenCompose(
+                ended -> random.nextInt(4) == 0 ? ignoreResult(load.open.skip()) : fill(load));
       }
       default -> fill(load);
     };
@@ -227,7 +230,7 @@ final class ClaimApp {
               if (world.healthy) {
                 world.reportViolation(Invariant.I10, "a fill on a healthy store is " + fill);
               }
-              if (value.refresh) {
+              if (value.fromEarlyRefresh) {
                 return DONE;
               }
               value.unprotected = true;
@@ -249,10 +252,10 @@ final class ClaimApp {
 
   private CompletableFuture<Boolean> put(String key, @Nullable Load own) {
     KeyRange range = new KeyRange(key, false);
-    history.change(range);
-    Write put = history.begin(pod, Effect.PUT, range, own == null ? null : own.value).get(0);
-    String value = history.value(pod, key, put).text;
-    Writes.Change change = change(range, bytes(value), own);
+    history.changeRows(range);
+    Write put = history.beginWrites(pod, Effect.PUT, range, own == null ? null : own.value).get(0);
+    String value = history.newValue(pod, key, put).text;
+    Writes.Change change = newChange(range, bytes(value), own);
     if (!world.writesInBackground()) {
       put.sent = true;
       return pod.call(
@@ -272,13 +275,14 @@ final class ClaimApp {
   }
 
   private CompletableFuture<Boolean> evict(KeyRange range, @Nullable Load own) {
-    history.change(range);
+    history.changeRows(range);
     return remove(range, own);
   }
 
   private CompletableFuture<Boolean> remove(KeyRange range, @Nullable Load own) {
-    List<Write> begun = history.begin(pod, Effect.EVICTION, range, own == null ? null : own.value);
-    Writes.Change change = change(range, null, own);
+    List<Write> begun =
+        history.beginWrites(pod, Effect.EVICTION, range, own == null ? null : own.value);
+    Writes.Change change = newChange(range, null, own);
     String what = "evict " + range.text() + (own == null ? "" : " in " + own.value.text);
     if (!world.writesInBackground()) {
       return pod.call(what, writeInOrder(change, begun, () -> redis.remove(range)));
@@ -293,21 +297,21 @@ final class ClaimApp {
     return pod.call(
         "transaction on " + range.text(),
         remove(range, own)
-            .thenCompose(evicted -> pause(30))
+            .thenCompose(evicted -> pauseUpTo(30))
             .thenCompose(
                 committing -> {
                   pod.trace(() -> "commits " + range.text());
-                  history.change(range);
+                  history.changeRows(range);
                   List<Write> begun =
-                      history.begin(pod, Effect.FENCE, range, own == null ? null : own.value);
-                  Writes.Pending fence = writes.revokeLeases(change(range, null, own));
+                      history.beginWrites(pod, Effect.FENCE, range, own == null ? null : own.value);
+                  Writes.Pending fence = writes.revokeLeases(newChange(range, null, own));
                   return world.writesInBackground()
                       ? afterWrite(begun)
                       : fence.settled().thenCompose(fenced -> afterWrite(begun));
                 }));
   }
 
-  private Writes.Change change(KeyRange range, byte @Nullable [] value, @Nullable Load own) {
+  private Writes.Change newChange(KeyRange range, byte @Nullable [] value, @Nullable Load own) {
     List<Grant> grants = own == null ? List.of() : List.of(own.open.grant());
     boolean revokes = value == null || writes.putRevokes(world.ttl, redis, grants);
     return new Writes.Change(range, value, redis, grants, revokes);
@@ -351,7 +355,7 @@ final class ClaimApp {
     if (next < 3) {
       pod.call(
           "its next call",
-          pause(next == 0 ? 0 : 4)
+          pauseUpTo(next == 0 ? 0 : 4)
               .thenRun(
                   () -> {
                     if (world.pods.contains(pod)) {
@@ -366,11 +370,11 @@ final class ClaimApp {
     return DONE;
   }
 
-  private static CompletableFuture<Boolean> done(CompletableFuture<?> step) {
+  private static CompletableFuture<Boolean> ignoreResult(CompletableFuture<?> step) {
     return step.thenApply(ended -> true);
   }
 
-  private CompletableFuture<Boolean> pause(int millis) {
+  private CompletableFuture<Boolean> pauseUpTo(int millis) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     pod.machine.schedule(() -> over.complete(true), random.nextLong(millis * 1_000_000L + 1));
     return over;

@@ -78,12 +78,12 @@ final class ClaimHistory {
     final long begunMillis = world.server().clockMillis();
     final String text;
 
-    long filledAt = NEVER;
+    long firstStoredAt = NEVER;
 
     /** Whether no lease protects this value, so only its own process's writes can invalidate it. */
     boolean unprotected;
 
-    boolean refresh;
+    boolean fromEarlyRefresh;
 
     /** Whether a put was stored while this value was loading. */
     boolean overlappedPut;
@@ -120,7 +120,7 @@ final class ClaimHistory {
     return versions.getOrDefault(key, 0);
   }
 
-  void change(KeyRange range) {
+  void changeRows(KeyRange range) {
     keysOf(range).forEach(key -> versions.merge(key, 1, Integer::sum));
   }
 
@@ -130,14 +130,14 @@ final class ClaimHistory {
         .toList();
   }
 
-  List<Write> begin(Pod pod, Effect effect, KeyRange range, @Nullable Value madeByLoad) {
+  List<Write> beginWrites(Pod pod, Effect effect, KeyRange range, @Nullable Value madeByLoad) {
     List<Write> begun =
         keysOf(range).stream().map(key -> new Write(pod, effect, key, madeByLoad)).toList();
     writes.addAll(begun);
     return begun;
   }
 
-  Value value(Pod pod, String key, @Nullable Write put) {
+  Value newValue(Pod pod, String key, @Nullable Write put) {
     Value value = new Value(pod, key, put);
     values.put(value.text, value);
     return value;
@@ -210,7 +210,7 @@ final class ClaimHistory {
       // Under faults, exempt a load that overlapped a put. The put may have replaced the pending
       // eviction before the eviction revoked the load's lease.
       case EVICTION -> world.healthy || !value.overlappedPut;
-      case FENCE -> world.healthy && value.filledAt > write.processIdleAt;
+      case FENCE -> world.healthy && value.firstStoredAt > write.processIdleAt;
     };
   }
 
@@ -225,7 +225,7 @@ final class ClaimHistory {
         lastDeleted.getOrDefault(value.key, 0L) > value.begunAt
             || world.server().clockMillis() - value.begunMillis >= 2 * maxLoadTime.toMillis();
     if (stored) {
-      value.filledAt = Math.min(value.filledAt, tick());
+      value.firstStoredAt = Math.min(value.firstStoredAt, tick());
     }
   }
 
@@ -236,7 +236,7 @@ final class ClaimHistory {
   void checkFill(String before, String after) {
     Write put = requireNonNull(values.get(before)).put;
     Value value = requireNonNull(values.get(after));
-    boolean refreshesIt = value.refresh && !value.overlappedPut;
+    boolean refreshesIt = value.fromEarlyRefresh && !value.overlappedPut;
     if (put != null && !value.equals(put.madeByLoad) && !refreshesIt) {
       world.reportViolation(Invariant.I22, "the fill of " + after + " replaced " + before);
     }
@@ -260,7 +260,7 @@ final class ClaimHistory {
   /** Checks that a background delete did not remove its own process's latest put (I22). */
   void checkDelete(Pod pod, String before, boolean refusedBefore) {
     Write put = putBy(pod, before);
-    if (put != null && !pod.overflowed && !refusedBefore && !isSuperseded(put)) {
+    if (put != null && !pod.replayQueueOverflowed && !refusedBefore && !isSuperseded(put)) {
       world.reportViolation(Invariant.I22, pod.name + " deleted its own latest write, " + before);
     }
   }
@@ -275,7 +275,7 @@ final class ClaimHistory {
           && put.effect == Effect.PUT
           && !put.sent
           && (put.madeByLoad == null || world.healthy)
-          && !pod.overflowed
+          && !pod.replayQueueOverflowed
           && !isSuperseded(put)) {
         world.reportViolation(Invariant.I22, put + " was never sent");
       }

@@ -110,7 +110,7 @@ final class ClaimWorld extends FleetWorld {
     } else if (optionBit(14) && optionBit(16)) {
       builder.earlyRefresh(10);
     }
-    apps.put(pod.client, new ClaimApp(this, pod, RawValues.build(builder, confirmLoads())));
+    apps.put(pod.connectionName, new ClaimApp(this, pod, RawValues.build(builder, confirmLoads())));
   }
 
   private ConfirmLoads confirmLoads() {
@@ -125,7 +125,7 @@ final class ClaimWorld extends FleetWorld {
   }
 
   /** Returns the longest remaining TTL at which a refresh may be granted, with a margin. */
-  long longestWindowMillis() {
+  long maxRefreshWindowMillis() {
     return (long) ((double) ttl.toMillis() * (1 - (optionBit(15) ? refreshFraction() : 0.5) / 2));
   }
 
@@ -135,7 +135,7 @@ final class ClaimWorld extends FleetWorld {
   }
 
   private ClaimApp app(Pod pod) {
-    return requireNonNull(apps.get(pod.client));
+    return requireNonNull(apps.get(pod.connectionName));
   }
 
   @Override
@@ -201,7 +201,7 @@ final class ClaimWorld extends FleetWorld {
   /** Reports each command's effect on a value to the {@link ClaimHistory}. */
   private final class ServerWatcher extends Watcher {
     /** The connections on which Redis rejected the delete script, so a plain DEL may follow. */
-    private final Set<String> refused = new HashSet<>();
+    private final Set<String> refusedClients = new HashSet<>();
 
     private final RefreshRules refreshes = new RefreshRules(ClaimWorld.this);
     private @Nullable KeyState stateBefore;
@@ -236,7 +236,7 @@ final class ClaimWorld extends FleetWorld {
       String before = text(stateBefore);
       String after = text(state(request));
       if (error == null) {
-        refreshes.after(request, reply, stateBefore, state(request));
+        refreshes.afterRequest(request, reply, stateBefore, state(request));
         hedges.computeIfAbsent(key, any -> new HedgeRules(ClaimWorld.this)).after(request, reply);
       }
       if (!before.isEmpty() && after.isEmpty()) {
@@ -244,7 +244,7 @@ final class ClaimWorld extends FleetWorld {
       }
       if (error != null) {
         if (name.equals("ADOPTED_DELETE")) {
-          refused.add(request.client());
+          refusedClients.add(request.client());
         } else if (name.equals("APP_DEL") && key.startsWith("pdk:")) {
           // Exempt this process's pending writes on all keys. An eviction reports success even if
           // Redis refuses to delete a lease, and a clear then skips the remaining leases.
@@ -261,7 +261,7 @@ final class ClaimWorld extends FleetWorld {
       } else if (after.isEmpty()
           && (name.equals("ADOPTED_DELETE")
               || (name.equals("APP_DEL") && isInBackground(request)))) {
-        history.checkDelete(app.pod, before, refused.contains(request.client()));
+        history.checkDelete(app.pod, before, refusedClients.contains(request.client()));
       }
     }
 

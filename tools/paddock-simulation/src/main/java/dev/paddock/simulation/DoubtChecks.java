@@ -28,7 +28,7 @@ final class DoubtChecks {
   DoubtChecks(TrafficWorld world) {
     this.world = world;
     this.random = world.random.split();
-    this.loadNanos = world.shape.medianMillis * 1_000_000L;
+    this.loadNanos = world.shape.medianLoadMillis * 1_000_000L;
   }
 
   void run() {
@@ -37,8 +37,8 @@ final class DoubtChecks {
     world.writer.delete(KEY);
     for (int round = 0; round < MAX_ROUNDS; round++) {
       long start = world.scheduler.now();
-      stream();
-      if (world.history.of(KEY).calls().stream().allMatch(call -> isDoneBy(call, start))) {
+      runTransactions();
+      if (world.history.forKey(KEY).calls().stream().allMatch(call -> isDoneBy(call, start))) {
         world.awaitAnswers();
         return;
       }
@@ -52,11 +52,11 @@ final class DoubtChecks {
   }
 
   /** Starts transactions steadily for about three load times, without overloading the source. */
-  private void stream() {
+  private void runTransactions() {
     long span = 3 * loadNanos + 10 * TrafficHistory.TOLERANCE_NANOS;
-    long gap = 3 * loadNanos / 2 / Math.min(world.shape.capacity, 6);
+    long gap = 3 * loadNanos / 2 / Math.min(world.shape.sourceCapacity, 6);
     for (long at = 0; at < span; at += gap) {
-      world.scheduleTransaction(at, world.updates.reader(random), List.of(arrival()));
+      world.scheduleTransaction(at, world.updates.readerBehavior(random), List.of(arrival()));
     }
     world.pause(Duration.ofNanos(span));
   }

@@ -30,7 +30,7 @@ final class DoubtTracker {
     this.setting = setting;
   }
 
-  void add(int process, long time) {
+  void recordDelete(int process, long time) {
     if (setting == ConfirmLoads.AUTO) {
       reports.add(new DeleteReport(process, time));
     }

@@ -68,7 +68,7 @@ final class ExternalWriter {
   }
 
   /** Saves a row in a random pattern, and later records whether its cached value is outdated. */
-  void begin(String key, SplittableRandom random) {
+  void startSaves(String key, SplittableRandom random) {
     Pattern pattern = Pattern.values()[random.nextInt(Pattern.values().length)];
     switch (pattern) {
       case SINGLE -> save(key, 1, random);
@@ -134,12 +134,12 @@ final class ExternalWriter {
 
   private boolean isMissedSinceCommit(String key) {
     long commit = lastCommits.getOrDefault(key, 0L);
-    return world.history.of(key).calls().stream()
+    return world.history.forKey(key).calls().stream()
         .anyMatch(call -> call.start > commit && call.missedAt != TrafficCall.NEVER);
   }
 
   boolean isCachedValueStale(String key) {
     TrafficCall load = world.history.loadOf(world.valueAt(key));
-    return load != null && load.version != version(key);
+    return load != null && load.rowVersion != version(key);
   }
 }

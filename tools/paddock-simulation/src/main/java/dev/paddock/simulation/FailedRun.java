@@ -15,7 +15,7 @@ record FailedRun(WorldType world, long seed, @Nullable Set<Integer> keep, Violat
     return "\"%s, %s, %s, WHAT HAPPENS\",".formatted(world, seed, world.fingerprint(seed));
   }
 
-  String command() {
+  String replayCommand() {
     StringBuilder command =
         new StringBuilder("./paddock simulate --world " + world.label() + " --seed " + seed);
     if (keep != null) {

@@ -33,8 +33,8 @@ final class FencedRegister {
   private final World world;
   private final InMemoryRedis server;
   private final List<Linearizability.Operation<Register>> history = new ArrayList<>();
-  private @Nullable StoreKey fence;
-  private long fenceBefore;
+  private @Nullable StoreKey fenceKey;
+  private long lastFenceToken;
   private int writeCount;
 
   FencedRegister(World world, InMemoryRedis server) {
@@ -140,16 +140,16 @@ final class FencedRegister {
     if (!RedisText.name(request).equals("FENCED_WRITE")) {
       return;
     }
-    if (fence == null) {
-      fence = StoreKey.of(request.keys().get(1));
+    if (fenceKey == null) {
+      fenceKey = StoreKey.of(request.keys().get(1));
     }
-    KeyState state = server.state(fence);
+    KeyState state = server.state(fenceKey);
     long now = state == null ? 0 : Long.parseLong(state.fields().getOrDefault("t", "0"));
-    if (now < fenceBefore) {
+    if (now < lastFenceToken) {
       world.reportViolation(
-          Invariant.I4, "the register's fence went from " + fenceBefore + " to " + now);
+          Invariant.I4, "the register's fence went from " + lastFenceToken + " to " + now);
     }
-    fenceBefore = now;
+    lastFenceToken = now;
   }
 
   void checkLinearizable() {

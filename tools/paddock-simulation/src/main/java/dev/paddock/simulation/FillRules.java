@@ -31,8 +31,8 @@ final class FillRules {
 
   private final World world;
   private final InMemoryRedis server;
-  private final StoreKey value;
-  private final StoreKey record;
+  private final StoreKey valueKey;
+  private final StoreKey leaseKey;
   private final boolean adopted;
   private final HedgeRules hedges;
 
@@ -48,12 +48,12 @@ final class FillRules {
   private @Nullable String restoredHolder;
 
   private long deadlineMillis;
-  private long lengthMillis;
+  private long leaseMillis;
   private @Nullable String degradedOwner;
   private long coolDownUntil;
-  private long coolDownLength;
+  private long coolDownMillis;
   private long holdOffUntil;
-  private long generation;
+  private long revocationCount;
   private long recordEndsMillis = Long.MAX_VALUE;
   // The number of revocations before each grant, or -1 after a rollback. The key is the owner and
   // the epoch (the lease record's ID), because a duplicated request can get a second grant.
@@ -63,17 +63,18 @@ final class FillRules {
   private @Nullable KeyState recordBefore;
   private int grantCount;
 
-  FillRules(World world, InMemoryRedis server, StoreKey value, StoreKey record, boolean adopted) {
+  FillRules(
+      World world, InMemoryRedis server, StoreKey valueKey, StoreKey leaseKey, boolean adopted) {
     this.adopted = adopted;
     this.world = world;
     this.hedges = new HedgeRules(world);
     this.server = server;
-    this.value = value;
-    this.record = record;
+    this.valueKey = valueKey;
+    this.leaseKey = leaseKey;
   }
 
-  StoreKey record() {
-    return record;
+  StoreKey leaseKey() {
+    return leaseKey;
   }
 
   int grantCount() {
@@ -86,7 +87,7 @@ final class FillRules {
   }
 
   boolean isFreshFor(long millis) {
-    Header header = header(server.state(value));
+    Header header = header(server.state(valueKey));
     return header != null && server.clockMillis() + millis < header.freshUntil;
   }
 
@@ -103,7 +104,7 @@ final class FillRules {
     degradedOwner = null;
     coolDownUntil = 0;
     holdOffUntil = 0;
-    generation++;
+    revocationCount++;
     recordEndsMillis = Long.MAX_VALUE;
     freshSinceNanos = Long.MAX_VALUE;
   }
@@ -115,7 +116,7 @@ final class FillRules {
     grants.keySet().forEach(grant -> again.put(grant, -1L));
     grants.clear();
     grants.putAll(again);
-    KeyState now = server.state(record);
+    KeyState now = server.state(leaseKey);
     if (now != null && now.string() != null && now.string().length() > 113) {
       recordEndsMillis = server.clockMillis() + now.ttlMillis();
       restoredHolder = owner(now);
@@ -146,16 +147,16 @@ final class FillRules {
   }
 
   private boolean isHeld(long now) {
-    return holder != null && deadlineMillis > now && deadlineMillis - now <= lengthMillis;
+    return holder != null && deadlineMillis > now && deadlineMillis - now <= leaseMillis;
   }
 
   void before(RedisRequest request) {
-    valueBefore = server.state(value);
-    recordBefore = server.state(record);
+    valueBefore = server.state(valueKey);
+    recordBefore = server.state(leaseKey);
     if (server.clockMillis() > recordEndsMillis) {
       // Treat all earlier grants as revoked, because the lease record has expired.
       holder = null;
-      generation++;
+      revocationCount++;
       recordEndsMillis = Long.MAX_VALUE;
     }
   }
@@ -173,7 +174,7 @@ final class FillRules {
     String name = RedisText.name(request);
     long now = server.clockMillis();
     List<String> words = error == null ? RedisText.words(reply) : List.of("ERROR");
-    KeyState recordAfter = server.state(record);
+    KeyState recordAfter = server.state(leaseKey);
     if (recordAfter != null
         && (recordAfter.ttlMillis() < 0 || recordAfter.ttlMillis() > TTL_MAX_MILLIS)) {
       world.reportViolation(
@@ -198,7 +199,7 @@ final class FillRules {
   }
 
   private void updateFreshSince(long now) {
-    Header header = header(server.state(value));
+    Header header = header(server.state(valueKey));
     if (header == null || now >= header.freshUntil) {
       freshSinceNanos = Long.MAX_VALUE;
     } else if (freshSinceNanos == Long.MAX_VALUE) {
@@ -239,12 +240,12 @@ final class FillRules {
         grantCount++;
       }
       degradedOwner = owner;
-      grants.put(owner + " " + words.get(3), generation);
+      grants.put(owner + " " + words.get(3), revocationCount);
       valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
     }
     if (status.equals("WAIT") || status.equals("STALE")) {
       // Record a grant for a refused caller too, because it may still load and store a value.
-      grants.put(owner + " " + words.get(3), generation);
+      grants.put(owner + " " + words.get(3), revocationCount);
       valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
     }
     if (!granting) {
@@ -253,7 +254,7 @@ final class FillRules {
         // happen to a duplicated request after the clock was set back.
         holder = null;
         if (recordAfter == null) {
-          generation++;
+          revocationCount++;
         }
       }
       return;
@@ -265,7 +266,7 @@ final class FillRules {
           Invariant.I10,
           "a load was granted to " + shortId(owner) + " beside a value that is fresh");
     }
-    if (now < coolDownUntil && coolDownUntil - now <= coolDownLength) {
+    if (now < coolDownUntil && coolDownUntil - now <= coolDownMillis) {
       world.reportViolation(
           Invariant.I10,
           "a load was granted to "
@@ -285,7 +286,7 @@ final class FillRules {
     }
     if (text(valueBefore).startsWith(Values.FOREIGN_PREFIX) && !words.get(3).equals(lastEpoch)) {
       // Treat all earlier grants as revoked, because a client without Paddock wrote the key.
-      generation++;
+      revocationCount++;
     }
     lastEpoch = words.get(3);
     grantCount++;
@@ -293,9 +294,9 @@ final class FillRules {
     restoredHolder = null;
     degradedOwner = null;
     coolDownUntil = 0;
-    lengthMillis = Long.parseLong(RedisText.arg(request, 1));
-    deadlineMillis = now + lengthMillis;
-    grants.put(owner + " " + words.get(3), generation);
+    leaseMillis = Long.parseLong(RedisText.arg(request, 1));
+    deadlineMillis = now + leaseMillis;
+    grants.put(owner + " " + words.get(3), revocationCount);
     valueAtGrant.put(owner + " " + words.get(3), text(valueBefore));
   }
 
@@ -306,7 +307,7 @@ final class FillRules {
     adoptedHeaders.put(
         bytes, new Header(0, grant.substring(33, 49), Long.parseLong(grant.substring(SEQ_OFFSET))));
     String before = text(valueBefore);
-    String after = text(server.state(value));
+    String after = text(server.state(valueKey));
     if (!after.equals(before) && !after.equals(bytes)) {
       world.reportViolation(Invariant.I15, "ADOPTED_FILL of " + bytes + " stored " + after);
     }
@@ -316,7 +317,7 @@ final class FillRules {
             Invariant.I9, "ADOPTED_FILL replaced " + before + ", written in mid-load");
       }
       if (words.get(0).equals("INVALIDATED") && recordBefore != null && recordAfter == null) {
-        endEpoch();
+        revokeGrants();
         return;
       }
     }
@@ -325,21 +326,21 @@ final class FillRules {
 
   private void checkFill(RedisRequest request, List<String> words, @Nullable KeyState recordAfter) {
     String owner = RedisText.arg(request, 0).substring(0, 32);
-    KeyState valueAfter = server.state(value);
+    KeyState valueAfter = server.state(valueKey);
     if (!isSeqRaised(recordAfter)) {
       checkUntouched("FILL", owner, recordAfter);
     }
     Long grantedIn = grants.get(RedisText.arg(request, 0).substring(0, 49));
     if (words.get(0).equals("INVALIDATED")
         && grantedIn != null
-        && grantedIn == generation
+        && grantedIn == revocationCount
         && recordBefore != null) {
       world.reportViolation(
           Invariant.I10,
           "FILL of " + shortId(owner) + " was refused although nothing newer had happened");
     }
     if (!text(valueAfter).equals(text(valueBefore))) {
-      if (grantedIn == null || (grantedIn != generation && grantedIn >= 0)) {
+      if (grantedIn == null || (grantedIn != revocationCount && grantedIn >= 0)) {
         world.reportViolation(
             Invariant.I9,
             "FILL of "
@@ -364,7 +365,7 @@ final class FillRules {
     if (held && !owner(recordAfter).equals(owner)) {
       // Treat all earlier grants as revoked once FILL frees the lease, even if it stored nothing.
       holder = null;
-      generation++;
+      revocationCount++;
     }
   }
 
@@ -397,7 +398,7 @@ final class FillRules {
     long length = Long.parseLong(RedisText.arg(request, 2));
     // Move the deadline only forward, unless the lease had ended, for example by a clock jump.
     if (owner.equals(holder) && (!isHeld(now) || now + length > deadlineMillis)) {
-      lengthMillis = length;
+      leaseMillis = length;
       deadlineMillis = now + length;
     }
   }
@@ -411,8 +412,8 @@ final class FillRules {
     }
     if (owner.equals(holder)) {
       holder = null;
-      coolDownLength = Long.parseLong(RedisText.arg(request, 1));
-      coolDownUntil = now + coolDownLength;
+      coolDownMillis = Long.parseLong(RedisText.arg(request, 1));
+      coolDownUntil = now + coolDownMillis;
     }
     String before = text(recordBefore);
     boolean needed =
@@ -429,7 +430,7 @@ final class FillRules {
               + (needed ? " deleted a record that is needed" : " left a record that nobody needs"));
     }
     if (recordAfter == null) {
-      endEpoch();
+      revokeGrants();
     }
   }
 
@@ -459,7 +460,7 @@ final class FillRules {
   private void onInvalidate(RedisRequest request, List<String> words, long now) {
     if (words.get(0).equals("DONE")) {
       long length = Long.parseLong(RedisText.arg(request, 1));
-      endEpoch();
+      revokeGrants();
       if (length > 0) {
         holdOffUntil = Math.max(holdOffUntil, now + length);
       }
@@ -468,15 +469,15 @@ final class FillRules {
 
   private void onPut(List<String> words) {
     if (words.get(0).equals("STORED")) {
-      endEpoch();
+      revokeGrants();
     }
   }
 
-  private void endEpoch() {
+  private void revokeGrants() {
     holder = null;
     degradedOwner = null;
     coolDownUntil = 0;
-    generation++;
+    revocationCount++;
   }
 
   private static String shortId(@Nullable String owner) {

@@ -12,7 +12,8 @@ import java.util.List;
 /** Deliberate bugs in tags, invalidation retries, the outbox, the change log and load limits. */
 final class FleetMutations {
   private static final String JDBC = "paddock-jdbc/src/main/java/dev/paddock/jdbc/";
-  private static final String QUEUE = "paddock-core/src/main/java/dev/paddock/spi/ReplayQueue.java";
+  private static final String REPLAY_QUEUE_FILE =
+      "paddock-core/src/main/java/dev/paddock/spi/ReplayQueue.java";
 
   private FleetMutations() {}
 
@@ -56,7 +57,7 @@ final class FleetMutations {
         Mutation.of(
             "replay-only-on-read",
             "queued invalidations are not retried in the background",
-            QUEUE,
+            REPLAY_QUEUE_FILE,
             WorldType.REPLAY,
             "if (needed && timer == null)",
             "if (false)"),
@@ -128,7 +129,7 @@ final class FleetMutations {
             "the change log does not learn that it has missed changes",
             ENGINE + "entry/BatchedChangeLog.java",
             WorldType.CHANGES,
-            "gap != reportedGaps",
+            "gap != reportedLossCount",
             "false"),
         Mutation.of(
             "outage-never-probed",

@@ -31,7 +31,7 @@ final class FleetPlans {
       Stream.of(READS_AND_WRITES)
           .map(kind -> kind == Kind.PUT || kind == Kind.EXPIRE ? Kind.GET_MANY : kind)
           .toArray(Kind[]::new);
-  private static final Kind[] CLAIMS = {
+  private static final Kind[] CLAIM_WORLD_OPERATIONS = {
     Kind.GET,
     Kind.GET,
     Kind.GET,
@@ -67,7 +67,7 @@ final class FleetPlans {
     plan =
         switch (kind) {
           case EVICTION ->
-              add(evictingNewMarkers(plan, random), random, random.nextInt(8), Kind.EVICTION);
+              add(withTagEvictions(plan, random), random, random.nextInt(8), Kind.EVICTION);
           case OUTBOX, CHANGES ->
               add(
                   add(plan, random, random.nextInt(3), OUTAGES),
@@ -96,7 +96,7 @@ final class FleetPlans {
             : Stream.of(CachePlans.TAG_FAULTS)
                 .filter(fault -> fault != Kind.REORDER)
                 .toArray(Kind[]::new);
-    Plan plan = Plan.generate(random, CLAIMS, faults, FleetWorld.PROCESSES, 1);
+    Plan plan = Plan.generate(random, CLAIM_WORLD_OPERATIONS, faults, FleetWorld.PROCESSES, 1);
     if (severity > 0) {
       plan = add(plan, random, random.nextInt(1, 5), OUTAGES);
       plan = add(plan, random, random.nextInt(2), Kind.CLOSE);
@@ -105,7 +105,7 @@ final class FleetPlans {
   }
 
   /** Adds a Redis eviction within 50 ms of most tag invalidations, so one load can span both. */
-  private static Plan evictingNewMarkers(Plan plan, SplittableRandom random) {
+  private static Plan withTagEvictions(Plan plan, SplittableRandom random) {
     Plan result = plan;
     for (Step step : plan.steps()) {
       if (step.kind() == Kind.INVALIDATE_TAG && random.nextInt(4) > 0) {

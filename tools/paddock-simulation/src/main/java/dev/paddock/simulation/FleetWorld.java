@@ -30,7 +30,7 @@ abstract class FleetWorld extends World {
   /** The current processes. A replacement takes the index (slot) of the process that stopped. */
   final List<Pod> pods = new ArrayList<>();
 
-  private final List<Pod> closed = new ArrayList<>();
+  private final List<Pod> closedPods = new ArrayList<>();
   private boolean faultFree;
 
   /** The plan and options that are generated from the seed before the run starts. */
@@ -118,7 +118,7 @@ abstract class FleetWorld extends World {
   }
 
   void awaitAnswers() {
-    if (!runUntil(Duration.ofMinutes(2), () -> isIdle(pods) && isIdle(closed))) {
+    if (!runUntil(Duration.ofMinutes(2), () -> isIdle(pods) && isIdle(closedPods))) {
       reportViolation(Invariant.I13, "a process did not start, or a call was never answered");
     }
   }
@@ -128,8 +128,8 @@ abstract class FleetWorld extends World {
   }
 
   @Override
-  String inputs() {
-    return super.inputs() + choices.inputs();
+  String describeInputs() {
+    return super.describeInputs() + choices.describeInputs();
   }
 
   @Override
@@ -139,7 +139,8 @@ abstract class FleetWorld extends World {
       pods.get(slot).open();
     }
     runUntil(Duration.ofSeconds(8), () -> isIdle(pods));
-    trace.add("world", () -> (settings.adopted ? "adopted; " : "") + "options " + choices.used());
+    trace.add(
+        "world", () -> (settings.adopted ? "adopted; " : "") + "options " + choices.usedMethods());
   }
 
   @Override
@@ -157,7 +158,7 @@ abstract class FleetWorld extends World {
 
   void close(Pod pod) {
     pod.close();
-    closed.add(pod);
+    closedPods.add(pod);
     replace(pod.slot);
   }
 

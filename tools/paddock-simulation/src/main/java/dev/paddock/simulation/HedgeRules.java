@@ -22,7 +22,7 @@ final class HedgeRules {
   private String epoch = "";
   private String seq = "";
   private long grantedNanos;
-  private long endsNanos;
+  private long leaseEndNanos;
   private long loadMetadata;
 
   HedgeRules(World world) {
@@ -52,10 +52,10 @@ final class HedgeRules {
     if (name.equals("GET_OR_ACQUIRE") && RedisText.words(reply).get(0).endsWith("GRANTED")) {
       checkGrant(request, RedisText.words(reply));
     } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
-      endsNanos = 0;
+      leaseEndNanos = 0;
     } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
       // End the lease, because the holder's fill releases it even if it stores no value.
-      endsNanos = 0;
+      leaseEndNanos = 0;
     } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
       // Allow a second load at any time from now on. This renewal changed the metadata that
       // determines the delay, and waiters may have read either the old or the new metadata.
@@ -79,13 +79,14 @@ final class HedgeRules {
     long now = world.scheduler.now();
     String hedgeArg = hedgeArg(request, 9);
     boolean steady = !world.plan.has(Kind.SERVER_STEP) && !world.plan.has(Kind.ROLLED_BACK);
-    if (steady && isTakeover(request) && reply.get(3).equals(epoch) && now < endsNanos) {
+    if (steady && isTakeover(request) && reply.get(3).equals(epoch) && now < leaseEndNanos) {
       long ranMillis = (now - grantedNanos) / 1_000_000L;
       long dueMillis = hedgeDelayMillis(hedgeArg.charAt(15) == '3') << (loadMetadata % 1000 / 10);
       if (!hedgeArg.endsWith(epoch + seq)) {
         world.reportViolation(
             Invariant.I23, "a request for " + hedgeArg + " took over " + epoch + " " + seq);
-      } else if (ranMillis < dueMillis && !mayTakeOverEarly.test(World.slot(request.client()))) {
+      } else if (ranMillis < dueMillis
+          && !mayTakeOverEarly.test(World.processOf(request.client()))) {
         world.reportViolation(
             Invariant.I23, "a load was hedged after " + ranMillis + " of " + dueMillis + " ms");
       }
@@ -95,7 +96,7 @@ final class HedgeRules {
     seq = reply.get(4);
     grantedNanos = now;
     // Subtract 5% for clock drift.
-    endsNanos = now + Long.parseLong(RedisText.arg(request, 1)) * 950_000L;
+    leaseEndNanos = now + Long.parseLong(RedisText.arg(request, 1)) * 950_000L;
     loadMetadata = hedgeArg.isEmpty() ? 0 : Long.parseLong(hedgeArg, 0, 16, 10);
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the cost of {@linkplain ReceiptRules receipts} on a healthy Redis, by sending herds of
- * callers to a key that has lost its value in various ways. In the {@code updates} world, the
+ * callers to a key that has lost its value in various ways. In the {@code hasUpdates} world, the
  * callers of a key that is not in doubt run in read-write transactions.
  *
  * <p>I35: A herd loads once, or at most twice if its key is in doubt. A method that deletes its own
@@ -39,9 +39,9 @@ final class HerdChecks {
    * The most loads of a method that deletes its own key: three pairs of a load and its confirming
    * load, and a final load that is not confirmed.
    */
-  private static final int LOADS_UNTIL_CAP = 7;
+  private static final int MAX_SELF_DELETING_LOADS = 7;
 
-  private enum Cause {
+  private enum MissCause {
     COLD_START,
     EXPIRY,
     EVICTION,
@@ -60,18 +60,18 @@ final class HerdChecks {
     this.world = world;
     this.random = world.random.split();
     this.setting = world.shape.confirmLoads;
-    this.loadNanos = world.shape.medianMillis * 1_000_000L;
+    this.loadNanos = world.shape.medianLoadMillis * 1_000_000L;
   }
 
   void run() {
-    herdAfter(Cause.COLD_START);
+    herdAfter(MissCause.COLD_START);
     for (int i = 1; i < HERDS && !world.hasViolation(); i++) {
-      herdAfter(Cause.values()[random.nextInt(1, Cause.values().length)]);
+      herdAfter(MissCause.values()[random.nextInt(1, MissCause.values().length)]);
     }
     checkConfirmationLimit();
   }
 
-  private void herdAfter(Cause cause) {
+  private void herdAfter(MissCause cause) {
     switch (cause) {
       case COLD_START -> {}
       case EXPIRY -> world.pause(Duration.ofMillis(requireNonNull(value()).ttlMillis() + 1));
@@ -84,10 +84,10 @@ final class HerdChecks {
     int callers = random.nextInt(3) == 0 ? 1 : random.nextInt(2, 12);
     long start = world.scheduler.now();
     boolean confirms =
-        (setting == ConfirmLoads.AUTO && cause == Cause.PLAIN_DELETE) || mayBeInDoubt(start);
+        (setting == ConfirmLoads.AUTO && cause == MissCause.PLAIN_DELETE) || mayBeInDoubt(start);
     for (int i = 0; i < callers; i++) {
       long delay = i == 0 ? 0 : random.nextLong(2 * loadNanos);
-      if (world.shape.updates && !confirms) {
+      if (world.shape.hasUpdates && !confirms) {
         world.scheduleTransaction(delay, transaction(), List.of(arrival()));
       } else {
         call(delay);
@@ -132,7 +132,7 @@ final class HerdChecks {
     world.writer.letMethodDelete(KEY);
     world.writer.delete(KEY);
     long start = world.scheduler.now();
-    long due = (LOADS_UNTIL_CAP + 1) * (loadNanos + TrafficHistory.TOLERANCE_NANOS);
+    long due = (MAX_SELF_DELETING_LOADS + 1) * (loadNanos + TrafficHistory.TOLERANCE_NANOS);
     for (long at = 0; at < 2 * due; at += loadNanos / 3) {
       call(at);
     }
@@ -160,7 +160,9 @@ final class HerdChecks {
   }
 
   private List<TrafficCall> loadsSince(long time) {
-    return world.history.of(KEY).loads().stream().filter(load -> load.loadStart >= time).toList();
+    return world.history.forKey(KEY).loads().stream()
+        .filter(load -> load.loadStart >= time)
+        .toList();
   }
 
   private @Nullable KeyState value() {

@@ -39,7 +39,7 @@ record Incident(
   /** The value of {@link Calls#keys} that gives each call a new key. */
   static final int NEW_KEYS = 0;
 
-  private static final long HANGS_NANOS = 3_600 * TrafficHistory.SECOND;
+  private static final long HUNG_QUERY_NANOS = 3_600 * TrafficHistory.SECOND;
 
   /** Which queries of a stream time out even if the source is idle. */
   enum Timeouts {
@@ -90,7 +90,7 @@ record Incident(
   }
 
   static boolean hangs(Arrival arrival) {
-    return arrival.workNanos() == HANGS_NANOS;
+    return arrival.workNanos() == HUNG_QUERY_NANOS;
   }
 
   /** Returns a plan with a {@code GET} step for each stream, whose index is the step's amount. */
@@ -128,7 +128,7 @@ record Incident(
               0,
               perUser ? random.nextInt(3) : 0,
               PlannedOutcome.VALUE,
-              hangs ? HANGS_NANOS : loadMillis * 1_000_000L,
+              hangs ? HUNG_QUERY_NANOS : loadMillis * 1_000_000L,
               0));
     }
   }

@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class InvalidationWorld extends FleetWorld {
-  private static final Duration RECOVERY = Duration.ofSeconds(5);
+  private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
   private final Invariant invariant;
   private final Source source;
-  private final List<Queued> queued = new ArrayList<>();
+  private final List<QueuedWrite> queued = new ArrayList<>();
 
   /** A failed write whose invalidation its process still has to retry. */
-  private record Queued(Pod pod, SourceRow row, VersionOracle.WriteStart begun, long version) {}
+  private record QueuedWrite(
+      Pod pod, SourceRow row, VersionOracle.WriteStart begun, long version) {}
 
   InvalidationWorld(Setup setup, boolean traced, Invariant invariant) {
     super(setup, traced);
@@ -42,7 +43,7 @@ final class InvalidationWorld extends FleetWorld {
 
   @Override
   void build(Pod pod, Paddock paddock) {
-    pod.caches.add(source.build(pod, paddock.cache("c", codec)));
+    pod.caches.add(source.buildCache(pod, paddock.cache("c", codec)));
   }
 
   @Override
@@ -92,7 +93,7 @@ final class InvalidationWorld extends FleetWorld {
     boolean lenient = pod.cache().configuration().returnWhenQueued();
     CompletableFuture<@Nullable Void> done = pod.call(change.toString(), send.get());
     for (SourceRow row : change.rows()) {
-      VersionOracle.WriteStart begun = row.oracle.begin();
+      VersionOracle.WriteStart begun = row.oracle.beginWrite();
       done.whenComplete(
           (nothing, error) -> {
             long version = row.oracle.endWriteAndGetMinVersion(begun);
@@ -102,7 +103,7 @@ final class InvalidationWorld extends FleetWorld {
                   invalidationLag(pod, change.byTag()).toNanos(),
                   () -> row.oracle.raiseMinVersion(begun, version));
             } else if (error == null || !pod.droppedInvalidation) {
-              queued.add(new Queued(pod, row, begun, version));
+              queued.add(new QueuedWrite(pod, row, begun, version));
             }
             if (pods.contains(pod) && random.nextInt(4) == 0) {
               source.get(pod, row, pod.cache().options());
@@ -120,8 +121,8 @@ final class InvalidationWorld extends FleetWorld {
 
   @Override
   void checkRecovery(long healedNanos) {
-    pause(RECOVERY.plus(invalidationLag(pods.get(0), settings.tagged)));
-    for (Queued write : queued) {
+    pause(RECOVERY_TIME.plus(invalidationLag(pods.get(0), settings.tagged)));
+    for (QueuedWrite write : queued) {
       if (pods.contains(write.pod)) {
         write.row.oracle.raiseMinVersion(write.begun, write.version);
       }

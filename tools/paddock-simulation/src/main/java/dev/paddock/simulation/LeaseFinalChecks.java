@@ -44,7 +44,7 @@ final class LeaseFinalChecks {
   void run() {
     if (!world.runUntil(
         Duration.ofSeconds(90),
-        () -> allOpen() && history.allAnswered() && (!servers.redlock || servers.allVote()))) {
+        () -> allOpen() && history.allAnswered() && (!servers.redlock || servers.areAllVoting()))) {
       history.checkAllAnswered();
       if (!world.hasViolation()) {
         world.reportViolation(

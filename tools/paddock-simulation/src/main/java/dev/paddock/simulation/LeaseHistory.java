@@ -28,7 +28,7 @@ final class LeaseHistory {
   private final World world;
   private final LeaseServers servers;
   private final List<GrantedLease> grantedLeases = new ArrayList<>();
-  private final List<GrantedLease> alive = new ArrayList<>();
+  private final List<GrantedLease> validLeases = new ArrayList<>();
   private final List<Attempt> attempts = new ArrayList<>();
   private final Set<Long> tokens = new HashSet<>();
   private final Map<LeaseProcess, Long> highestTokens = new HashMap<>();
@@ -122,8 +122,9 @@ final class LeaseHistory {
 
   /** Checks that a majority of the servers backs each lease that its holder considers valid. */
   void checkValidity() {
-    alive.removeIf(mine -> !mine.guaranteed || !mine.isAlive() || mine.process.machine.isDead());
-    for (GrantedLease mine : alive) {
+    validLeases.removeIf(
+        mine -> !mine.guaranteed || !mine.isAlive() || mine.process.machine.isDead());
+    for (GrantedLease mine : validLeases) {
       mine.lastValidNanos = world.scheduler.now();
       int votes = servers.votesFor(mine.lease.uniqueId());
       if (votes <= servers.nodes / 2) {
@@ -204,7 +205,7 @@ final class LeaseHistory {
   private final class GrantedLease {
     final LeaseProcess process;
     final Lease lease;
-    final long frozenAtAcquire;
+    final long frozenNanosAtAcquire;
 
     /** Whether the checks apply. {@link LeaseHistory#exemptCurrentLeases} clears this flag. */
     boolean guaranteed = true;
@@ -218,15 +219,15 @@ final class LeaseHistory {
     long holdEndNanos;
 
     boolean holdConfirmed;
-    private long validUntilClock;
+    private long localExpiryNanos;
 
     GrantedLease(LeaseProcess process, Lease lease, long frozenAtStart) {
       this.process = process;
       this.lease = lease;
-      this.frozenAtAcquire = frozenAtStart;
+      this.frozenNanosAtAcquire = frozenAtStart;
       // Use 0 if the lease has already expired, as it can while the process is frozen.
       this.lastValidNanos = lease.isValid() ? world.scheduler.now() : 0;
-      this.validUntilClock = endOfValidity();
+      this.localExpiryNanos = endOfValidity();
     }
 
     boolean isAlive() {
@@ -236,8 +237,8 @@ final class LeaseHistory {
     /** Records an extension. The deadline never moves back, even if the wall clock has jumped. */
     void recordExtension() {
       long until = endOfValidity();
-      if (until - validUntilClock > 0) {
-        validUntilClock = until;
+      if (until - localExpiryNanos > 0) {
+        localExpiryNanos = until;
       }
     }
 
@@ -249,8 +250,8 @@ final class LeaseHistory {
       lossReported = true;
       world.trace.add(
           process.name, process.machine, () -> "is told that " + lease.fencingToken() + " is lost");
-      boolean wasFrozen = process.machine.frozenNanos() > frozenAtAcquire;
-      long late = process.machine.nanoTime() - validUntilClock;
+      boolean wasFrozen = process.machine.totalFrozenNanos() > frozenNanosAtAcquire;
+      long late = process.machine.nanoTime() - localExpiryNanos;
       if (guaranteed && !wasFrozen && !released && late > 0) {
         world.reportViolation(
             Invariant.I8,
@@ -265,19 +266,19 @@ final class LeaseHistory {
     private final Duration waitTime;
     private final long beganNanos = world.scheduler.now();
     private final long localStartNanos;
-    private final long frozenAtStart;
-    private final long highestAtStart = highestToken;
-    private final long ownHighestAtStart;
-    private final Duration hold;
+    private final long frozenNanosAtStart;
+    private final long maxTokenAtStart = highestToken;
+    private final long ownMaxTokenAtStart;
+    private final Duration minimumHold;
     private int answerCount;
 
     private Attempt(LeaseProcess process, LeaseOptions options) {
       this.process = process;
       this.waitTime = options.waitTime();
-      this.hold = options.holdAtLeast();
-      this.ownHighestAtStart = highestTokens.getOrDefault(process, 0L);
+      this.minimumHold = options.holdAtLeast();
+      this.ownMaxTokenAtStart = highestTokens.getOrDefault(process, 0L);
       this.localStartNanos = process.machine.nanoTime();
-      this.frozenAtStart = process.machine.frozenNanos();
+      this.frozenNanosAtStart = process.machine.totalFrozenNanos();
     }
 
     @SuppressWarnings("NullableOptional") // The Optional is null if the acquire failed.
@@ -301,7 +302,7 @@ final class LeaseHistory {
       long took =
           process.machine.nanoTime()
               - localStartNanos
-              - (process.machine.frozenNanos() - frozenAtStart);
+              - (process.machine.totalFrozenNanos() - frozenNanosAtStart);
       long cap =
           waitTime.plus(process.commandTimeout.multipliedBy(servers.redlock ? 6 : 3)).toNanos();
       if (took > cap) {
@@ -320,9 +321,9 @@ final class LeaseHistory {
     }
 
     private void onGrant(Lease lease) {
-      GrantedLease mine = new GrantedLease(process, lease, frozenAtStart);
+      GrantedLease mine = new GrantedLease(process, lease, frozenNanosAtStart);
       mine.guaranteed = beganNanos > lastExemptionNanos;
-      mine.holdEndNanos = beganNanos + minusDriftMargin(hold);
+      mine.holdEndNanos = beganNanos + minusDriftMargin(minimumHold);
       for (GrantedLease other : grantedLeases) {
         checkHoldIsOver(other, mine);
         if (other.guaranteed
@@ -347,18 +348,18 @@ final class LeaseHistory {
       if (certain && !tokens.add(token)) {
         world.reportViolation(Invariant.I2, "token " + token + " was granted twice");
       }
-      if (certain && token <= highestAtStart) {
+      if (certain && token <= maxTokenAtStart) {
         world.reportViolation(
-            Invariant.I3, "token " + token + " after " + highestAtStart + " had been returned");
+            Invariant.I3, "token " + token + " after " + maxTokenAtStart + " had been returned");
       }
-      if (token <= ownHighestAtStart) {
+      if (token <= ownMaxTokenAtStart) {
         world.reportViolation(
-            Invariant.I3, process.name + " got token " + token + " after " + ownHighestAtStart);
+            Invariant.I3, process.name + " got token " + token + " after " + ownMaxTokenAtStart);
       }
       highestTokens.merge(process, token, Math::max);
       highestToken = Math.max(highestToken, token);
       grantedLeases.add(mine);
-      alive.add(mine);
+      validLeases.add(mine);
       lease.onLost(mine::onLost);
       grantHistory.add(
           new Linearizability.Operation<>(

@@ -4,8 +4,8 @@
  */
 package dev.paddock.simulation;
 
+import static dev.paddock.simulation.LeaseServers.LOCK_NAME;
 import static dev.paddock.simulation.LeaseServers.MAX_LEASE_TIME;
-import static dev.paddock.simulation.LeaseServers.NAME;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseOptions;
@@ -51,7 +51,8 @@ final class LeaseOperations {
                 + options.holdAtLeast().toMillis()
                 + (options.holdTimeMax() == null ? "" : ", renewed"));
     acquire(process, options)
-        .thenAccept(lease -> lease.ifPresent(held -> use(process, held, wellBehaved)));
+        .thenAccept(
+            lease -> lease.ifPresent(held -> scheduleHolderActions(process, held, wellBehaved)));
   }
 
   private LeaseOptions options(Step step) {
@@ -69,7 +70,7 @@ final class LeaseOperations {
   }
 
   /** Schedules work under a lease. A badly behaved holder may write long after the lease ends. */
-  private void use(LeaseProcess process, Lease lease, boolean wellBehaved) {
+  private void scheduleHolderActions(LeaseProcess process, Lease lease, boolean wellBehaved) {
     int writes = world.random.nextInt(3);
     for (int i = 0; i < writes; i++) {
       long delay = Duration.ofMillis(world.random.nextInt(1, wellBehaved ? 60 : 2_500)).toNanos();
@@ -117,6 +118,6 @@ final class LeaseOperations {
 
   private CompletableFuture<Optional<Lease>> acquire(LeaseProcess process, LeaseOptions options) {
     Attempt attempt = history.begin(process, options);
-    return process.lock().tryAcquireAsync(NAME, options).whenComplete(attempt::onAnswer);
+    return process.lock().tryAcquireAsync(LOCK_NAME, options).whenComplete(attempt::onAnswer);
   }
 }

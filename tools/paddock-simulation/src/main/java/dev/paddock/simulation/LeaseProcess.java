@@ -27,7 +27,7 @@ final class LeaseProcess {
   final Machine machine;
   final Duration commandTimeout;
   private final World world;
-  private final int slot;
+  private final int processIndex;
   private final Environment networkEnv;
   private final LeaseServers servers;
   private final InMemoryRedis registerServer;
@@ -39,25 +39,25 @@ final class LeaseProcess {
 
   LeaseProcess(
       World world,
-      int slot,
+      int processIndex,
       Environment networkEnv,
       LeaseServers servers,
       InMemoryRedis registerServer,
       LongConsumer onExtended) {
     this.world = world;
-    this.slot = slot;
+    this.processIndex = processIndex;
     this.networkEnv = networkEnv;
     this.servers = servers;
     this.registerServer = registerServer;
     this.onExtended = onExtended;
-    name = "process" + slot;
+    name = "process" + processIndex;
     machine = world.newMachine();
     // Use a long timeout on a slow link, so that one acquire can span several renewals.
     commandTimeout = Duration.ofMillis(world.plan.has(Kind.SLOW_LINK) ? 1_000 : 100);
   }
 
   private ProcessConnection connect(InMemoryRedis server) {
-    RedisTransport connection = server.connect(world.connectionName(slot), networkEnv);
+    RedisTransport connection = server.connect(world.connectionName(processIndex), networkEnv);
     connections.add(connection);
     return new ProcessConnection(machine, connection);
   }

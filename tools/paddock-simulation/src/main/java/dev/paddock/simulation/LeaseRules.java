@@ -20,7 +20,7 @@ final class LeaseRules {
   private final StoreKey key;
   private final ToLongFunction<String> ttlMaxMillis;
   private final boolean singleServer;
-  private @Nullable KeyState before;
+  private @Nullable KeyState stateBeforeRequest;
   private @Nullable String holder;
   private long deadlineMillis;
   private long highestToken;
@@ -56,26 +56,27 @@ final class LeaseRules {
     holder = null;
   }
 
-  String holderNow() {
+  String storedOwner() {
     KeyState state = server.state(key);
     return state == null ? "" : state.fields().getOrDefault("o", "");
   }
 
   /** Returns when the lease expires on this server's clock, or 0 if there is no lease. */
-  long endsMillis() {
+  long expiresAtMillis() {
     KeyState state = server.state(key);
     return state == null ? 0 : server.clockMillis() + state.ttlMillis();
   }
 
-  void before() {
-    before = server.state(key);
+  void beforeRequest() {
+    stateBeforeRequest = server.state(key);
   }
 
   private static String owner(@Nullable KeyState state) {
     return state == null ? "" : state.fields().getOrDefault("o", "");
   }
 
-  void after(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
+  void afterRequest(
+      RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
     String name = RedisText.name(request);
     if (!name.startsWith("LEASE_") && !name.startsWith("REDLOCK_")) {
       return;
@@ -95,7 +96,7 @@ final class LeaseRules {
     if (owner.length() != 32) {
       return;
     }
-    String previous = owner(before);
+    String previous = owner(stateBeforeRequest);
     if (name.equals("LEASE_ACQUIRE")
         && request.args().size() > 7
         && !previous.isEmpty()
@@ -109,8 +110,8 @@ final class LeaseRules {
         && !previous.equals(owner)
         && (!owner(after).equals(previous)
             || after == null
-            || before == null
-            || after.ttlMillis() != before.ttlMillis())) {
+            || stateBeforeRequest == null
+            || after.ttlMillis() != stateBeforeRequest.ttlMillis())) {
       world.reportViolation(
           Invariant.I5,
           name

@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
 final class LeaseServers {
   static final int REDLOCK_NODES = 3;
 
-  static final String NAME = "job";
+  static final String LOCK_NAME = "job";
 
   /** The longest lease that a process may ask for. */
   static final Duration MAX_LEASE_TIME = Duration.ofSeconds(2);
 
-  private static final StoreKey EPOCH = StoreKey.of("pdk:{redlock}:e");
-  static final StoreKey COUNTERS = StoreKey.of("pdk:{redlock}:c");
+  private static final StoreKey VOTING_STATE_KEY = StoreKey.of("pdk:{redlock}:e");
+  static final StoreKey TOKEN_COUNTERS_KEY = StoreKey.of("pdk:{redlock}:c");
 
   /** The simulated subset of Redlock's 1,024 fencing token counters. The lock uses number 858. */
-  static final Set<String> BUCKETS = Set.of("858", "0", "1", "2", "500", "1023");
+  static final Set<String> SIMULATED_COUNTERS = Set.of("858", "0", "1", "2", "500", "1023");
 
   final boolean redlock;
   final int nodes;
@@ -60,11 +60,11 @@ final class LeaseServers {
     servers = world.servers.subList(0, nodes);
     for (int i = 0; i < nodes; i++) {
       // On a single server, create the rules later, when the first request reveals the lock's key.
-      rules.add(redlock ? rules(i, StoreKey.of("pdk:{redlock}:l:" + NAME)) : null);
+      rules.add(redlock ? newRules(i, StoreKey.of("pdk:{redlock}:l:" + LOCK_NAME)) : null);
     }
   }
 
-  private LeaseRules rules(int index, StoreKey key) {
+  private LeaseRules newRules(int index, StoreKey key) {
     return new LeaseRules(world, servers.get(index), key, this::ttlMaxMillis, !redlock);
   }
 
@@ -109,7 +109,7 @@ final class LeaseServers {
   @Nullable LeaseRules rulesFor(int server, RedisRequest request) {
     LeaseRules checker = rules.get(server);
     if (checker == null && request.keys().size() == 2) {
-      checker = rules(server, StoreKey.of(request.keys().get(0)));
+      checker = newRules(server, StoreKey.of(request.keys().get(0)));
       rules.set(server, checker);
     }
     return checker;
@@ -121,7 +121,7 @@ final class LeaseServers {
     for (int i = 0; i < nodes; i++) {
       LeaseRules checker = rules.get(i);
       // Also count a Redlock server that lost its data: it must grant nothing until the lease ends.
-      if ((checker != null && checker.holderNow().equals(owner)) || (redlock && !isVoting(i))) {
+      if ((checker != null && checker.storedOwner().equals(owner)) || (redlock && !isVoting(i))) {
         votes++;
       }
     }
@@ -129,10 +129,10 @@ final class LeaseServers {
   }
 
   boolean isFree() {
-    return rules.stream().allMatch(checker -> checker == null || checker.holderNow().isEmpty());
+    return rules.stream().allMatch(checker -> checker == null || checker.storedOwner().isEmpty());
   }
 
-  boolean allVote() {
+  boolean areAllVoting() {
     for (int i = 0; i < nodes; i++) {
       if (!isVoting(i)) {
         return false;
@@ -143,7 +143,7 @@ final class LeaseServers {
 
   private boolean isVoting(int index) {
     InMemoryRedis server = servers.get(index);
-    KeyState epoch = server.state(EPOCH);
+    KeyState epoch = server.state(VOTING_STATE_KEY);
     return epoch != null
         && epoch.fields().containsKey("f")
         && server.text("INFO", "server").contains(epoch.fields().get("r"));
@@ -169,7 +169,7 @@ final class LeaseServers {
       return false;
     }
     servers.get(0).snapshot().keySet().stream()
-        .filter(key -> key.toString().endsWith(":" + NAME))
+        .filter(key -> key.toString().endsWith(":" + LOCK_NAME))
         .findFirst()
         .ifPresent(key -> servers.get(0).command("DEL", key.bytes()));
     return true;
@@ -181,7 +181,7 @@ final class LeaseServers {
         world.reportViolation(Invariant.I12, "subscriptions left on server " + i);
       }
       LeaseRules checker = rules.get(i);
-      if (checker != null && !checker.holderNow().isEmpty()) {
+      if (checker != null && !checker.storedOwner().isEmpty()) {
         world.reportViolation(Invariant.I12, "a lease is left on server " + i);
       }
     }
@@ -216,10 +216,10 @@ final class LeaseServers {
     }
 
     private static void deleteUnusedCounters(InMemoryRedis server) {
-      KeyState counters = server.state(COUNTERS);
+      KeyState counters = server.state(TOKEN_COUNTERS_KEY);
       for (String bucket : counters == null ? List.<String>of() : counters.fields().keySet()) {
-        if (!BUCKETS.contains(bucket)) {
-          server.command("HDEL", COUNTERS.bytes(), bucket);
+        if (!SIMULATED_COUNTERS.contains(bucket)) {
+          server.command("HDEL", TOKEN_COUNTERS_KEY.bytes(), bucket);
         }
       }
     }

@@ -70,7 +70,7 @@ final class LeaseWorld extends World {
     public void before(RedisRequest request) {
       LeaseRules rules = lockServers.rulesFor(server(), request);
       if (rules != null) {
-        rules.before();
+        rules.beforeRequest();
       }
     }
 
@@ -78,7 +78,7 @@ final class LeaseWorld extends World {
     void check(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
       LeaseRules rules = lockServers.rulesFor(server(), request);
       if (rules != null) {
-        rules.after(request, reply, error);
+        rules.afterRequest(request, reply, error);
         scheduleExpiryCheck(rules);
       }
       history.checkValidity();
@@ -86,7 +86,7 @@ final class LeaseWorld extends World {
 
     /** Schedules another validity check for just after the lease expires on this server. */
     private void scheduleExpiryCheck(LeaseRules rules) {
-      long left = rules.endsMillis() - servers.get(server()).clockMillis();
+      long left = rules.expiresAtMillis() - servers.get(server()).clockMillis();
       if (left > 0) {
         scheduler.after((left + 2) * 1_000_000, history::checkValidity);
       }
@@ -155,7 +155,7 @@ final class LeaseWorld extends World {
     return switch (step.kind()) {
       // Restart or wipe one server at a time: Redlock needs a new bootstrap if a majority fails.
       case RESTART, RESTART_LOST, ROLLED_BACK, FLUSHALL ->
-          !lockServers.redlock || lockServers.allVote();
+          !lockServers.redlock || lockServers.areAllVoting();
       // Inject no evictions under Redlock, which refuses to use servers that evict keys.
       case EVICTION -> !lockServers.redlock;
       default -> true;
@@ -197,7 +197,7 @@ final class LeaseWorld extends World {
   }
 
   /** Returns the number of leases granted, so that tests can detect runs that checked nothing. */
-  int grants() {
+  int grantCount() {
     return history.grants();
   }
 }

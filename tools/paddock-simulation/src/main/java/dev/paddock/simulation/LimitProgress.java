@@ -51,7 +51,7 @@ final class LimitProgress {
     for (int i = 0; i < rounds * permits; i++) {
       calls.add(get(world.pods.get(i % FleetWorld.PROCESSES), QUERY_TIME));
     }
-    expect(
+    expectSuccessWithin(
         calls,
         QUERY_TIME.multipliedBy(rounds * 100L).dividedBy(80),
         "a cold start at 80% of the limit's throughput");
@@ -61,7 +61,7 @@ final class LimitProgress {
     IntStream.range(0, permits).forEach(i -> get(world.pods.get(0), Duration.ofSeconds(10)));
     world.pause(world.choices.millis(50, 1_500));
     world.kill(0);
-    expect(
+    expectSuccessWithin(
         List.of(get(world.pods.get(1), QUERY_TIME)),
         world.limit.leaseTime().plusMillis(100),
         "a load that needs a dead process's permit");
@@ -89,14 +89,14 @@ final class LimitProgress {
     }
     world.pause(QUERY_TIME.dividedBy(2));
     calls.add(get(world.pods.get(0), "shared0", loader(world.pods.get(0), QUERY_TIME)));
-    expect(calls, Duration.ofSeconds(2), "nested loads");
+    expectSuccessWithin(calls, Duration.ofSeconds(2), "nested loads");
   }
 
   /** Checks that a caller waits neither for another process's backlog nor for any refreshes. */
   private void checkForegroundFirst() {
     Duration slow = Duration.ofMillis(200);
     Pod busy = world.pods.get(0);
-    Cache<String, String> cache = busy.caches.get(LimitWorld.PLAIN);
+    Cache<String, String> cache = busy.caches.get(LimitWorld.PLAIN_CACHE);
     boolean refreshes = world.random.nextBoolean();
     for (int i = 0; i < 6 * permits; i++) {
       if (refreshes) {
@@ -107,7 +107,7 @@ final class LimitProgress {
     }
     world.pause(QUERY_TIME);
     Pod caller = world.pods.get(refreshes ? world.random.nextInt(2) : 1);
-    expect(
+    expectSuccessWithin(
         List.of(get(caller, QUERY_TIME)),
         slow.multipliedBy(3),
         "a load behind " + (refreshes ? "refreshes" : "another process's backlog"));
@@ -115,14 +115,14 @@ final class LimitProgress {
 
   private void checkOutage() {
     Duration length = Duration.ofSeconds(2);
-    world.loadCounter.takePeak();
+    world.loadCounter.getAndResetPeak();
     world.loadCounter.exemptFor(length);
     world.server().setInterceptor(request -> RequestFate.NOT_SENT);
     List<CompletableFuture<?>> calls = new ArrayList<>();
     world.pods.forEach(
         pod -> IntStream.rangeClosed(0, permits).forEach(i -> calls.add(get(pod, QUERY_TIME))));
-    expect(calls, length, "loads without Redis");
-    int peak = world.loadCounter.takePeak();
+    expectSuccessWithin(calls, length, "loads without Redis");
+    int peak = world.loadCounter.getAndResetPeak();
     // Without Redis, each process keeps at least one permit, so allow one load per process.
     if (peak > Math.max(permits, FleetWorld.PROCESSES)) {
       world.reportViolation(
@@ -131,7 +131,7 @@ final class LimitProgress {
     world.server().setInterceptor(request -> RequestFate.DELIVERED);
   }
 
-  private void expect(List<CompletableFuture<?>> calls, Duration limit, String what) {
+  private void expectSuccessWithin(List<CompletableFuture<?>> calls, Duration limit, String what) {
     CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
     if (!world.runUntil(limit, all::isDone) || all.isCompletedExceptionally()) {
       world.reportViolation(
@@ -144,7 +144,7 @@ final class LimitProgress {
   }
 
   private static CompletableFuture<?> get(Pod pod, String key, AsyncLoader<String, String> loader) {
-    return pod.call("get " + key, pod.caches.get(LimitWorld.PLAIN).getAsync(key, loader));
+    return pod.call("get " + key, pod.caches.get(LimitWorld.PLAIN_CACHE).getAsync(key, loader));
   }
 
   private AsyncLoader<String, String> loader(Pod pod, Duration time) {

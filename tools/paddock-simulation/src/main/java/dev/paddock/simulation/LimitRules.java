@@ -69,7 +69,7 @@ final class LimitRules {
   private final List<TrafficCall> loads;
 
   /** The source's query timeout, but at least 1 s, because waiters in other processes poll. */
-  private final long timeout;
+  private final long timeoutNanos;
 
   /** The time allowed for every process to get permits and see its own loads time out. */
   private final long detectionNanos;
@@ -80,13 +80,15 @@ final class LimitRules {
     this.limit = limit;
     this.incident = world.shape.incident;
     this.loads = history.calls.stream().filter(TrafficCall::ranLoad).toList();
-    this.timeout = Math.max(SECOND, world.shape.timeoutMillis * 1_000_000L);
-    long round = Math.max(timeout, timeout * world.shape.processes / limit.permits());
-    this.detectionNanos = 2 * timeout + 3 * round;
+    this.timeoutNanos = Math.max(SECOND, world.shape.timeoutMillis * 1_000_000L);
+    long round = Math.max(timeoutNanos, timeoutNanos * world.shape.processes / limit.permits());
+    this.detectionNanos = 2 * timeoutNanos + 3 * round;
   }
 
   void check() {
-    loads.stream().filter(load -> history.isFaultFree(load.loadStart)).forEach(this::checkRunning);
+    loads.stream()
+        .filter(load -> history.isFaultFree(load.loadStart))
+        .forEach(this::checkConcurrentLoads);
     history.calls.stream().filter(TrafficCall::isRejected).forEach(this::checkRejected);
     if (incident != null && incident.stallMillis() > 0) {
       checkOutage(world.source.stalledFrom + detectionNanos, world.source.stalledUntil);
@@ -96,7 +98,7 @@ final class LimitRules {
     }
   }
 
-  private void checkRunning(TrafficCall load) {
+  private void checkConcurrentLoads(TrafficCall load) {
     List<TrafficCall> running =
         loads.stream()
             .filter(other -> other.loadStart <= load.loadStart && load.loadStart < other.loadEnd)
@@ -109,16 +111,16 @@ final class LimitRules {
 
   /** Checks that calls do not pile up (I44). Without Paddock, each would end after one timeout. */
   private void checkOutage(long noticed, long end) {
-    long extra = limit.caches() > 1 ? SHARED_EXTRA_TIMEOUTS * timeout : 0;
+    long extra = limit.caches() > 1 ? SHARED_EXTRA_TIMEOUTS * timeoutNanos : 0;
     // Add the extra wait twice, since a call may queue for another caller's load and then its own.
-    long longest = LONGEST_CALL_TIMEOUTS * timeout + 2 * extra;
+    long longest = LONGEST_CALL_TIMEOUTS * timeoutNanos + 2 * extra;
     for (TrafficCall call : history.calls) {
       long now = call.start;
       if (Math.min(call.answeredAt, end) > Math.max(noticed, now + longest)) {
         world.reportViolation(Invariant.I44, call + " took " + millis(call.answeredAt - now));
       } else if (noticed <= now && now < end) {
         long inProgress = history.inProgressAt(now);
-        long since = now - IN_PROGRESS_TIMEOUTS * timeout - extra;
+        long since = now - IN_PROGRESS_TIMEOUTS * timeoutNanos - extra;
         if (inProgress > count(other -> since < other.start && other.start <= now)) {
           world.reportViolation(
               Invariant.I44, inProgress + " calls were in progress at " + millis(now));
@@ -133,7 +135,7 @@ final class LimitRules {
         && !mayHaveFoundQueueFull(call)
         && !keepsTimingOut(call, load -> sharesCache(load, call))
         && !waitedThroughOtherCachesTimeouts(call)
-        && !mayShareOverload(call)) {
+        && !mayHaveSharedTimeout(call)) {
       world.reportViolation(
           Invariant.I45,
           call + " failed after " + millis(now - call.missedAt) + ": " + call.answer);
@@ -141,8 +143,8 @@ final class LimitRules {
   }
 
   /** Returns whether the call may have received another load's timeout under overload (I28). */
-  private boolean mayShareOverload(TrafficCall call) {
-    SharingRules sharing = new SharingRules(world, history.of(call.arrival.key()));
+  private boolean mayHaveSharedTimeout(TrafficCall call) {
+    SharingRules sharing = new SharingRules(world, history.forKey(call.arrival.key()));
     return !(call.answer instanceof TooManyLoadsException)
         && (sharing.mayBeOverloaded(call, call.answeredAt)
             || sharing.mayBeOverloaded(call, call.answeredAt - 1));
@@ -174,7 +176,7 @@ final class LimitRules {
 
   private boolean waitedThroughOtherCachesTimeouts(TrafficCall call) {
     return call.answeredAt - call.missedAt
-            >= (1 + SHARED_EXTRA_TIMEOUTS) * timeout - TOLERANCE_NANOS
+            >= (1 + SHARED_EXTRA_TIMEOUTS) * timeoutNanos - TOLERANCE_NANOS
         && keepsTimingOut(call, call::sharesProcess);
   }
 
@@ -190,20 +192,21 @@ final class LimitRules {
             .filter(i -> own.get(i).loadStatus == LoadStatus.TIMED_OUT)
             .toArray();
     int last = timeouts.length - 1;
-    if (last < 1 || isRare(own, timeouts)) {
+    if (last < 1 || areTimeoutsRare(own, timeouts)) {
       return false;
     }
     boolean recovered =
         own.stream().skip(timeouts[last]).anyMatch(load -> load.loadStatus == LoadStatus.VALUE);
     long since = call.answeredAt - own.get(timeouts[last]).loadEnd;
-    return since <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeout + TOLERANCE_NANOS;
+    return since
+        <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeoutNanos + TOLERANCE_NANOS;
   }
 
   /** Returns whether the latest timeouts are far apart, either in time or in number of loads. */
-  private boolean isRare(List<TrafficCall> own, int[] timeouts) {
+  private boolean areTimeoutsRare(List<TrafficCall> own, int[] timeouts) {
     int last = timeouts.length - 1;
     long pause = own.get(timeouts[last]).loadEnd - own.get(timeouts[last - 1]).loadEnd;
-    return pause > IDLE_TIMEOUTS * timeout + TOLERANCE_NANOS
+    return pause > IDLE_TIMEOUTS * timeoutNanos + TOLERANCE_NANOS
         || IntStream.rangeClosed(1, Math.min(3, last))
             .allMatch(
                 back -> timeouts[last] - timeouts[last - back] > back * LOADS_PER_RARE_TIMEOUT);

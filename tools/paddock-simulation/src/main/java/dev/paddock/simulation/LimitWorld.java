@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
 /** Three caches that share a fleet-wide load limit. Loads of the first may read the second. */
 @SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class LimitWorld extends FleetWorld {
-  private static final int OUTER = 0;
-  private static final int INNER = 1;
+  private static final int OUTER_CACHE = 0;
+  private static final int INNER_CACHE = 1;
 
   /** The index of the cache whose options are fixed instead of random. */
-  static final int PLAIN = 2;
+  static final int PLAIN_CACHE = 2;
 
   final LoadLimit limit;
   final LoadCounter loadCounter;
   private final int outerKeyCount;
-  private final boolean nesting;
+  private final boolean hasNestedLoads;
 
   LimitWorld(Setup setup, boolean traced) {
     super(setup, traced);
@@ -43,12 +43,12 @@ final class LimitWorld extends FleetWorld {
             random.nextBoolean() ? LoadLimit.DEFAULT_LEASE_TIME : choices.millis(200, 1_000));
     loadCounter = new LoadCounter(this, limit);
     outerKeyCount = random.nextBoolean() ? 8 : 1_000;
-    nesting = random.nextInt(4) > 0;
+    hasNestedLoads = random.nextInt(4) > 0;
   }
 
   @Override
   void build(Pod pod, Paddock paddock) {
-    for (int level : List.of(OUTER, INNER)) {
+    for (int level : List.of(OUTER_CACHE, INNER_CACHE)) {
       Cache<String, String> cache =
           settings.build(
               paddock.<String, String>cache("c" + level, codec).loadLimit(limit),
@@ -68,7 +68,7 @@ final class LimitWorld extends FleetWorld {
 
   @Override
   void perform(Pod pod, Step step) {
-    int level = step.amount() % 3 == 0 ? INNER : OUTER;
+    int level = step.amount() % 3 == 0 ? INNER_CACHE : OUTER_CACHE;
     Cache<String, String> cache = pod.caches.get(level);
     String key = key(level);
     switch (step.kind()) {
@@ -91,7 +91,7 @@ final class LimitWorld extends FleetWorld {
 
   /** Picks a key. There are only two inner keys per second, to make nested loads collide. */
   private String key(int level) {
-    return level == OUTER
+    return level == OUTER_CACHE
         ? "outer" + random.nextInt(outerKeyCount)
         : "inner" + scheduler.now() / 1_000_000_000 + "-" + random.nextInt(2);
   }
@@ -131,15 +131,15 @@ final class LimitWorld extends FleetWorld {
         pod,
         what,
         time,
-        nesting && level == INNER,
+        hasNestedLoads && level == INNER_CACHE,
         () -> {
           if (shouldInject(Kind.FAILING_LOAD)) {
             return CompletableFuture.failedFuture(new IllegalStateException("source failed"));
           }
-          int nested = nesting && level == OUTER ? random.nextInt(3) : 0;
+          int nested = hasNestedLoads && level == OUTER_CACHE ? random.nextInt(3) : 0;
           return CompletableFuture.allOf(
               IntStream.range(0, nested)
-                  .mapToObj(i -> get(pod, INNER))
+                  .mapToObj(i -> get(pod, INNER_CACHE))
                   .toArray(CompletableFuture[]::new));
         });
   }
@@ -160,7 +160,7 @@ final class LimitWorld extends FleetWorld {
   void afterCommand(RedisRequest request, @Nullable Object reply) {
     if (RedisText.name(request).equals("PERMITS")) {
       for (Pod pod : pods) {
-        if (pod.client.equals(request.client())) {
+        if (pod.connectionName.equals(request.client())) {
           loadCounter.recordRenewal(
               pod, Long.parseLong(RedisText.arg(request, 0).split(" ", 3)[1]));
         }
@@ -178,7 +178,7 @@ final class LimitWorld extends FleetWorld {
     pause(Duration.ofSeconds(10));
     runUntil(Duration.ofMinutes(1), loadCounter::isIdle);
     // Skip the progress checks if a per-process limit would be the bottleneck.
-    if (!hasViolation() && !choices.used().contains("Builder.maxConcurrentLoads")) {
+    if (!hasViolation() && !choices.usedMethods().contains("Builder.maxConcurrentLoads")) {
       new LimitProgress(this).check();
       if (!hasViolation() && limit.permits() > 1) {
         new PoolDeadlockCheck(this).check();

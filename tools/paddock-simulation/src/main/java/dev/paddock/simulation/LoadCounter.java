@@ -23,24 +23,24 @@ final class LoadCounter {
   private final List<Load> loads = new ArrayList<>();
   private final Map<Pod, Renewal> renewals = new HashMap<>();
   private long exemptUntilNanos = -1;
-  private int peak;
+  private int peakQueries;
 
-  private record Renewal(long sequence, long nanos) {}
+  private record Renewal(long sequence, long atNanos) {}
 
   /** One loader call: a query, and then possibly a wait for nested loads. */
   final class Load {
     private final Pod pod;
     private final String description;
     private final long queryEndsNanos;
-    private final long abandonedNanos;
-    private boolean exempt;
+    private final long permitLostAtNanos;
+    private boolean exemptFromLimit;
 
     private Load(Pod pod, String description, Duration query) {
       this.pod = pod;
       this.description = description;
       queryEndsNanos = world.scheduler.now() + query.toNanos();
       // A hung load loses its permit after 3 times maxLoadTime. Use 2.9 to allow for clock drift.
-      abandonedNanos =
+      permitLostAtNanos =
           world.scheduler.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
     }
 
@@ -80,15 +80,15 @@ final class LoadCounter {
     Load load = new Load(pod, description, query);
     boolean alone = !pod.paddock().loadLimits().get(0).coordinated();
     // Also exempt a nested load while an exempt load runs, because it may share that load's permit.
-    load.exempt =
+    load.exemptFromLimit =
         now <= exemptUntilNanos
             || (hasFaults && alone)
-            || (nested && loads.stream().anyMatch(other -> other.exempt));
+            || (nested && loads.stream().anyMatch(other -> other.exemptFromLimit));
 
     loads.add(load);
     List<Load> running = loads.stream().filter(each -> each.queryEndsNanos > now).toList();
-    peak = Math.max(peak, running.size());
-    List<Load> counted = running.stream().filter(each -> !each.exempt).toList();
+    peakQueries = Math.max(peakQueries, running.size());
+    List<Load> counted = running.stream().filter(each -> !each.exemptFromLimit).toList();
     pod.trace(
         () -> "queries " + description + " for " + query.toMillis() + " ms; counted: " + counted);
     if (counted.size() > limit.permits()) {
@@ -112,9 +112,9 @@ final class LoadCounter {
     loads.removeIf(load -> load.pod.machine.isDead());
     for (Load load : loads) {
       Renewal last = renewals.get(load.pod);
-      boolean lapsed = last == null || now - last.nanos > limit.leaseTime().toNanos() * 98 / 100;
-      load.exempt |=
-          now > load.abandonedNanos || (lapsed && (hasFaults || !world.pods.contains(load.pod)));
+      boolean lapsed = last == null || now - last.atNanos > limit.leaseTime().toNanos() * 98 / 100;
+      load.exemptFromLimit |=
+          now > load.permitLostAtNanos || (lapsed && (hasFaults || !world.pods.contains(load.pod)));
     }
   }
 
@@ -124,7 +124,7 @@ final class LoadCounter {
   }
 
   void exemptFor(Duration time) {
-    loads.forEach(load -> load.exempt = true);
+    loads.forEach(load -> load.exemptFromLimit = true);
     exemptUntilNanos = world.scheduler.now() + time.toNanos();
   }
 
@@ -133,9 +133,9 @@ final class LoadCounter {
   }
 
   /** Returns and resets the peak number of concurrent queries, including exempt ones. */
-  int takePeak() {
-    int taken = peak;
-    peak = 0;
+  int getAndResetPeak() {
+    int taken = peakQueries;
+    peakQueries = 0;
     return taken;
   }
 }

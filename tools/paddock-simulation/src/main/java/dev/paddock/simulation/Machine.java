@@ -21,39 +21,39 @@ final class Machine implements Environment {
   private final Scheduler scheduler;
   private final SplittableRandom random;
   private final long nanoOrigin;
-  private final double rate;
+  private final double clockRate;
   private final ArrayDeque<Runnable> heldTasks = new ArrayDeque<>();
   private final Executor executor = task -> dispatch(task, "");
   private Consumer<String> onFreeze = why -> {};
   private long wallOffsetMillis;
   private int pendingTimers;
-  private int stepsToFreeze = -1;
-  private long freezeNanos;
+  private int tasksUntilFreeze = -1;
+  private long nextFreezeDurationNanos;
   private long frozenSinceNanos = -1;
   private long frozenNanos;
   private boolean dead;
 
-  /** Creates a machine whose clocks run at {@code rate} times the true speed. */
-  Machine(Scheduler scheduler, SplittableRandom random, double rate, long wallOffsetMillis) {
+  /** Creates a machine whose clocks run at {@code clockRate} times the true speed. */
+  Machine(Scheduler scheduler, SplittableRandom random, double clockRate, long wallOffsetMillis) {
     this.scheduler = scheduler;
     this.random = random;
     // Start at a random value, to expose code that compares nanoTime values without subtracting.
     this.nanoOrigin = random.nextLong();
-    this.rate = rate;
+    this.clockRate = clockRate;
     this.wallOffsetMillis = wallOffsetMillis;
   }
 
   @Override
   public long nanoTime() {
-    return nanoOrigin + (long) (scheduler.now() * rate);
+    return nanoOrigin + (long) (scheduler.now() * clockRate);
   }
 
   @Override
   public long wallMillis() {
-    return WALL_START_MILLIS + wallOffsetMillis + (long) (scheduler.now() * rate) / 1_000_000;
+    return WALL_START_MILLIS + wallOffsetMillis + (long) (scheduler.now() * clockRate) / 1_000_000;
   }
 
-  void stepWall(long millis) {
+  void shiftWallClock(long millis) {
     wallOffsetMillis += millis;
   }
 
@@ -63,7 +63,7 @@ final class Machine implements Environment {
     pendingTimers++;
     Scheduler.Event event =
         scheduler.after(
-            (long) Math.ceil(Math.max(0, delayNanos) / rate),
+            (long) Math.ceil(Math.max(0, delayNanos) / clockRate),
             () ->
                 dispatch(
                     () -> {
@@ -110,8 +110,8 @@ final class Machine implements Environment {
       heldTasks.add(step);
       return;
     }
-    if (stepsToFreeze >= 0 && --stepsToFreeze < 0) {
-      freeze(freezeNanos);
+    if (tasksUntilFreeze >= 0 && --tasksUntilFreeze < 0) {
+      freeze(nextFreezeDurationNanos);
       heldTasks.add(step);
       return;
     }
@@ -119,9 +119,9 @@ final class Machine implements Environment {
   }
 
   /** Freezes the process for the given time, after it has run {@code steps} more tasks. */
-  void freezeAt(int steps, long nanos, Consumer<String> listener) {
-    stepsToFreeze = steps;
-    freezeNanos = nanos;
+  void freezeAfterTasks(int steps, long nanos, Consumer<String> listener) {
+    tasksUntilFreeze = steps;
+    nextFreezeDurationNanos = nanos;
     onFreeze = listener;
   }
 
@@ -136,7 +136,7 @@ final class Machine implements Environment {
 
   /** Resumes the process, and cancels a freeze that has not started yet. */
   void thaw() {
-    stepsToFreeze = -1;
+    tasksUntilFreeze = -1;
     if (!isFrozen()) {
       return;
     }
@@ -153,7 +153,7 @@ final class Machine implements Environment {
     return frozenSinceNanos >= 0;
   }
 
-  long frozenNanos() {
+  long totalFrozenNanos() {
     return frozenNanos + (isFrozen() ? scheduler.now() - frozenSinceNanos : 0);
   }
 

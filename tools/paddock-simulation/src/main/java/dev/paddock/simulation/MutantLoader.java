@@ -42,7 +42,8 @@ final class MutantLoader extends ClassLoader {
   static MutantLoader of(Mutation mutation, String source) throws IOException {
     return mutation.isScript()
         ? new MutantLoader(
-            Map.of(), Map.of(mutation.target(), source.getBytes(StandardCharsets.UTF_8)))
+            Map.of(),
+            Map.of(mutation.classOrResourceName(), source.getBytes(StandardCharsets.UTF_8)))
         : new MutantLoader(compile(mutation, source), Map.of());
   }
 
@@ -63,7 +64,7 @@ final class MutantLoader extends ClassLoader {
                   problems,
                   List.of("-classpath", System.getProperty("java.class.path"), "-proc:none"),
                   null,
-                  List.of(new Source(mutation.target(), source)))
+                  List.of(new Source(mutation.classOrResourceName(), source)))
               .call();
       if (!done) {
         throw new IllegalStateException(

@@ -49,7 +49,7 @@ record Mutation(
     return file.endsWith(".lua");
   }
 
-  String target() {
+  String classOrResourceName() {
     String path = file.substring(file.indexOf("/src/main/") + "/src/main/".length());
     return isScript()
         ? path.substring("resources/".length())
@@ -67,7 +67,7 @@ record Mutation(
 
   static List<Mutation> all() {
     return Stream.of(
-            protocol(),
+            protocolMutations(),
             FleetMutations.all(),
             ClaimMutations.all(),
             TrafficMutations.all(),
@@ -78,7 +78,7 @@ record Mutation(
         .toList();
   }
 
-  private static List<Mutation> protocol() {
+  private static List<Mutation> protocolMutations() {
     return List.of(
         of(
             "release-by-anybody",
@@ -310,9 +310,8 @@ record Mutation(
             "a caller shares a GET that was sent before its call",
             ENGINE + "cache/ReadCoalescer.java",
             WorldType.REPLAY,
-            "          Call<K, V> more = error != null && gateway.isOverdue(sentNanos)"
-                + " ? slot.take() : null;",
-            "          Call<K, V> more = slot.take();"),
+            "          Call<K, V> more =\n" + "              error != null && gateway.hasTimeoutElapsed(sentNanos) ? slot.takeAll() : null;",
+            "          Call<K, V> more = slot.takeAll();"),
         of(
             "late-callers-served",
             "a caller that came during a load gets its value, whatever happened meanwhile",
@@ -362,7 +361,7 @@ record Mutation(
             "a caller that came during a load gets its value, despite a tag invalidation",
             ENGINE + "load/LoadCompletion.java",
             WorldType.TAGS,
-            " && load.mayShare(request)",
+            " && load.areTagsCurrent(request)",
             ""),
         of(
             "adopted-without-epoch",

@@ -31,7 +31,7 @@ final class MutationTable {
   }
 
   /** A mutation and the result of {@link MutantRun#run}, which is empty if it was not caught. */
-  record Row(Mutation mutation, List<String> caught) {}
+  record Row(Mutation mutation, List<String> result) {}
 
   /** Runs the named mutation, or all if {@code only} is null, and returns the exit code. */
   int run(@Nullable String only, int threads) throws Exception {
@@ -61,14 +61,14 @@ final class MutationTable {
             Locale.ROOT,
             "%-26s %-9s %7s %7s  %s%n",
             mutation.name(),
-            row.caught().isEmpty() ? "NONE" : row.caught().get(0),
-            row.caught().isEmpty() ? MAX_RUNS : row.caught().get(2),
-            row.caught().isEmpty() ? "" : row.caught().get(1),
+            row.result().isEmpty() ? "NONE" : row.result().get(0),
+            row.result().isEmpty() ? MAX_RUNS : row.result().get(2),
+            row.result().isEmpty() ? "" : row.result().get(1),
             mutation.description());
         out.flush();
       }
     }
-    long missed = rows.stream().filter(row -> row.caught().isEmpty()).count();
+    long missed = rows.stream().filter(row -> row.result().isEmpty()).count();
     if (json) {
       out.println(report(rows));
     } else {
@@ -100,16 +100,16 @@ final class MutationTable {
     StringBuilder text = new StringBuilder("{\"mutations\":[");
     String separator = "";
     for (Row row : rows) {
-      boolean caught = !row.caught().isEmpty();
+      boolean caught = !row.result().isEmpty();
       text.append(separator)
           .append("{\"mutation\":")
           .append(SimulateCommand.quoted(row.mutation().name()))
           .append(",\"invariant\":")
-          .append(caught ? SimulateCommand.quoted(row.caught().get(0)) : "null")
+          .append(caught ? SimulateCommand.quoted(row.result().get(0)) : "null")
           .append(",\"worlds\":")
-          .append(caught ? row.caught().get(2) : String.valueOf(MAX_RUNS))
+          .append(caught ? row.result().get(2) : String.valueOf(MAX_RUNS))
           .append(",\"seed\":")
-          .append(caught ? row.caught().get(1) : "null")
+          .append(caught ? row.result().get(1) : "null")
           .append("}");
       separator = ",";
     }

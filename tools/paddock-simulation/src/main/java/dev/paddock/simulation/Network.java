@@ -20,10 +20,10 @@ final class Network {
   private final SplittableRandom random;
   private final boolean reordering;
   private final Map<Kind, Long> faultCounts;
-  private final Map<Kind, Double> rates = new EnumMap<>(Kind.class);
+  private final Map<Kind, Double> faultRates = new EnumMap<>(Kind.class);
   private final long[][] lastRequestArrival;
   private final long[][] lastReplyArrival;
-  private final long[][] linkDelay;
+  private final long[][] linkDelayNanos;
   private final int[][] partitionsDroppingRequests;
   private final int[][] partitionsDroppingReplies;
   private final int[] outageCounts;
@@ -46,27 +46,27 @@ final class Network {
     this.faultCounts = faultCounts;
     lastRequestArrival = new long[processes][servers];
     lastReplyArrival = new long[processes][servers];
-    linkDelay = new long[processes][servers];
+    linkDelayNanos = new long[processes][servers];
     partitionsDroppingRequests = new int[processes][servers];
     partitionsDroppingReplies = new int[processes][servers];
     outageCounts = new int[servers];
     for (Kind kind :
         new Kind[] {Kind.SLOW, Kind.LOST_REQUEST, Kind.LOST_REPLY, Kind.BROKEN, Kind.DUPLICATE}) {
       // Most duplicates are harmless, so inject more of them to find those that are not.
-      rates.put(kind, plan.rate(kind) * (kind == Kind.DUPLICATE ? 3 : 1));
+      faultRates.put(kind, plan.rate(kind) * (kind == Kind.DUPLICATE ? 3 : 1));
     }
   }
 
-  void partition(int process, int server, boolean to, boolean from, int by) {
+  void adjustPartitionCount(int process, int server, boolean to, boolean from, int by) {
     partitionsDroppingRequests[process][server] += to ? by : 0;
     partitionsDroppingReplies[process][server] += from ? by : 0;
   }
 
-  void delay(int process, int server, long nanos) {
-    linkDelay[process][server] = nanos;
+  void setLinkDelay(int process, int server, long nanos) {
+    linkDelayNanos[process][server] = nanos;
   }
 
-  void stall(long nanos) {
+  void stallRequests(long nanos) {
     stalledUntil = Math.max(stalledUntil, scheduler.now() + nanos);
   }
 
@@ -103,7 +103,7 @@ final class Network {
   }
 
   private boolean shouldInject(Kind kind) {
-    Double rate = rates.get(kind);
+    Double rate = faultRates.get(kind);
     if (rate == null || rate == 0 || random.nextDouble() >= rate) {
       return false;
     }
@@ -111,7 +111,7 @@ final class Network {
     return true;
   }
 
-  private long delayNanos() {
+  private long randomDelayNanos() {
     if (!faultFree && shouldInject(Kind.SLOW)) {
       // Draw a heavy-tailed delay between half a millisecond and two seconds.
       return (long) (500_000 * Math.pow(4_000, random.nextDouble()));
@@ -133,11 +133,12 @@ final class Network {
    *
    * @param isRepeatable whether a duplicate may arrive even after the sender has its reply
    */
-  RequestFate fate(int process, int server, RedisRequest request, BooleanSupplier isRepeatable) {
+  RequestFate decideFate(
+      int process, int server, RedisRequest request, BooleanSupplier isRepeatable) {
     boolean message = request.name().equals("MESSAGE");
-    long outbound = delayNanos() + (faultFree ? 0 : linkDelay[process][server]);
+    long outbound = randomDelayNanos() + (faultFree ? 0 : linkDelayNanos[process][server]);
     outbound += Math.max(0, stalledUntil - scheduler.now());
-    long inbound = delayNanos();
+    long inbound = randomDelayNanos();
     RequestFate fate = RequestFate.DELIVERED;
     if (message && dropsNotifications) {
       fate = RequestFate.LOST_REQUEST;

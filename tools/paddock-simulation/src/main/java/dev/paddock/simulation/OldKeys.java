@@ -27,11 +27,12 @@ final class OldKeys {
   /**
    * The totals over a number of rounds.
    *
-   * @param despiteMiss the old keys for which a caller missed after the last change of the row
+   * @param oldDespiteMiss the old keys for which a caller missed after the last change of the row
    */
-  record Count(long rounds, long old, long despiteMiss) {
+  record Count(long rounds, long oldKeys, long oldDespiteMiss) {
     Count plus(Count other) {
-      return new Count(rounds + other.rounds, old + other.old, despiteMiss + other.despiteMiss);
+      return new Count(
+          rounds + other.rounds, oldKeys + other.oldKeys, oldDespiteMiss + other.oldDespiteMiss);
     }
   }
 
@@ -51,7 +52,7 @@ final class OldKeys {
     return counts.isEmpty();
   }
 
-  Count after(Pattern... patterns) {
+  Count totalFor(Pattern... patterns) {
     return Arrays.stream(patterns)
         .map(pattern -> counts.getOrDefault(pattern, NONE))
         .reduce(NONE, Count::plus);
@@ -79,15 +80,15 @@ final class OldKeys {
   }
 
   private String format(String row, Pattern pattern, OldKeys control) {
-    Count with = after(pattern);
-    Count without = control.after(pattern);
+    Count with = totalFor(pattern);
+    Count without = control.totalFor(pattern);
     return String.format(
         Locale.ROOT,
         row,
         with.rounds,
-        with.old,
-        without.old,
-        with.despiteMiss,
-        without.despiteMiss);
+        with.oldKeys,
+        without.oldKeys,
+        with.oldDespiteMiss,
+        without.oldDespiteMiss);
   }
 }

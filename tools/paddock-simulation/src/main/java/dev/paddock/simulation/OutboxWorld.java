@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * back, writers die right after a commit, and Redis loses writes that it has confirmed.
  */
 class OutboxWorld extends FleetWorld {
-  static final Duration RECOVERY = Duration.ofSeconds(5);
+  static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
   /** How long delivered rows are kept. No simulated rollback of Redis goes back further. */
   private static final Duration RETENTION = Duration.ofSeconds(8);
@@ -37,9 +37,9 @@ class OutboxWorld extends FleetWorld {
   /** The number of processes that use the cache. The others only run an outbox relay. */
   final int cacheUsers;
 
-  private long databaseUpNanos;
+  private long databaseDownUntilNanos;
 
-  private long committedNanos;
+  private long lastCommitNanos;
 
   OutboxWorld(Setup setup, boolean traced) {
     this(setup, traced, Invariant.I18);
@@ -55,7 +55,7 @@ class OutboxWorld extends FleetWorld {
   }
 
   private boolean isDatabaseDown() {
-    return scheduler.now() < databaseUpNanos;
+    return scheduler.now() < databaseDownUntilNanos;
   }
 
   @Override
@@ -68,7 +68,8 @@ class OutboxWorld extends FleetWorld {
       return;
     }
     outboxes.put(pod, outbox);
-    pod.caches.add(source.build(pod, paddock.cache(pod.slot < cacheUsers ? "c" : "other", codec)));
+    pod.caches.add(
+        source.buildCache(pod, paddock.cache(pod.slot < cacheUsers ? "c" : "other", codec)));
   }
 
   /** Returns how the process delivers outbox rows to Redis, or null for the JDBC default. */
@@ -82,7 +83,7 @@ class OutboxWorld extends FleetWorld {
 
   /** Checks that no read is stale. Called once all outbox rows have had time to be delivered. */
   void checkFreshness() {
-    source.rows.forEach(row -> row.oracle.onWriteSucceeded(row.oracle.begin()));
+    source.rows.forEach(row -> row.oracle.onWriteSucceeded(row.oracle.beginWrite()));
     source.readAll(pods.subList(0, cacheUsers));
   }
 
@@ -130,7 +131,7 @@ class OutboxWorld extends FleetWorld {
   private void commit(Pod pod, Source.Change change, SimulatedOutbox.Transaction transaction) {
     source.apply(change);
     transaction.commit();
-    committedNanos = scheduler.now();
+    lastCommitNanos = scheduler.now();
     if (pods.contains(pod) && random.nextDouble() < 3 * plan.rate(Kind.CRASH_AFTER_COMMIT)) {
       faultCounts.merge(Kind.CRASH_AFTER_COMMIT, 1L, Long::sum);
       pod.trace(() -> "dies after committing " + change);
@@ -139,7 +140,7 @@ class OutboxWorld extends FleetWorld {
     }
     CompletableFuture<Boolean> delivered = pod.call("deliver " + change, transaction.afterCommit());
     for (SourceRow row : change.rows()) {
-      VersionOracle.WriteStart begun = row.oracle.begin();
+      VersionOracle.WriteStart begun = row.oracle.beginWrite();
       var unused =
           delivered.thenAccept(
               confirmed -> {
@@ -156,7 +157,8 @@ class OutboxWorld extends FleetWorld {
   @Override
   void injectFault(Step step) {
     if (step.kind() == Kind.DATABASE_DOWN) {
-      databaseUpNanos = Math.max(databaseUpNanos, scheduler.now() + step.spanMicros() * 1_000);
+      databaseDownUntilNanos =
+          Math.max(databaseDownUntilNanos, scheduler.now() + step.spanMicros() * 1_000);
     }
     super.injectFault(step);
   }
@@ -179,14 +181,14 @@ class OutboxWorld extends FleetWorld {
 
   @Override
   void checkRecovery(long healedNanos) {
-    long recovered = Math.max(healedNanos, Math.max(committedNanos, databaseUpNanos));
-    pause(RECOVERY.minusNanos(scheduler.now() - recovered));
+    long recovered = Math.max(healedNanos, Math.max(lastCommitNanos, databaseDownUntilNanos));
+    pause(RECOVERY_TIME.minusNanos(scheduler.now() - recovered));
     checkFreshness();
-    if (!runUntil(RETENTION.plus(RECOVERY), () -> table.size() == 0)) {
+    if (!runUntil(RETENTION.plus(RECOVERY_TIME), () -> table.size() == 0)) {
       reportViolation(Invariant.I12, table.size() + " outbox rows outlive their retention");
     }
     for (Pod pod : pods) {
-      if (!runUntil(RECOVERY, () -> outbox(pod).state().backlog() == 0)) {
+      if (!runUntil(RECOVERY_TIME, () -> outbox(pod).state().backlog() == 0)) {
         reportViolation(Invariant.I18, pod.name + " reports a backlog for an empty table");
       }
       outbox(pod).close();

@@ -37,7 +37,7 @@ final class PermitShortages {
   private final Set<String> clientsShortOfPermits = new HashSet<>();
   private long shortageStart = NEVER;
 
-  void after(RedisRequest request, @Nullable Object reply, long now) {
+  void afterPermitRequest(RedisRequest request, @Nullable Object reply, long now) {
     int wanted = Integer.parseInt(RedisText.arg(request, 0).split(" ", -1)[6]);
     if (wanted > Integer.parseInt(RedisText.words(reply).get(3))) {
       clientsShortOfPermits.add(request.client());

@@ -51,7 +51,7 @@ record Plan(List<Step> steps) {
                 kind,
                 random.nextInt(ofServer ? servers : processes),
                 random.nextInt(1_000),
-                spanMicros(random)));
+                randomSpanMicros(random)));
       }
     }
     steps.sort(Comparator.comparingLong(Step::atMicros).thenComparingInt(Step::number));
@@ -59,7 +59,7 @@ record Plan(List<Step> steps) {
   }
 
   /** Picks a fault's duration between 1 ms and about 3 s, so it may or may not outlast a lease. */
-  private static long spanMicros(SplittableRandom random) {
+  private static long randomSpanMicros(SplittableRandom random) {
     return (long) Math.pow(10, 3 + 3.5 * random.nextDouble());
   }
 
@@ -120,7 +120,7 @@ record Plan(List<Step> steps) {
     return 0;
   }
 
-  Plan keep(Set<Integer> numbers) {
+  Plan withOnlySteps(Set<Integer> numbers) {
     return new Plan(steps.stream().filter(step -> numbers.contains(step.number())).toList());
   }
 }

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One process of a {@link FleetWorld}, from its start to its death. */
 final class Pod {
-  private static final Set<String> READS = Set.of("GET", "MGET", "RAISE", "GET_OR_ACQUIRE");
+  private static final Set<String> READ_OPERATIONS =
+      Set.of("GET", "MGET", "RAISE", "GET_OR_ACQUIRE");
 
   final int slot;
   final String name;
@@ -42,9 +43,9 @@ final class Pod {
   /** Whether the replay queue has overflowed, and Paddock has lost an invalidation as a result. */
   boolean droppedInvalidation;
 
-  boolean overflowed;
+  boolean replayQueueOverflowed;
 
-  String client = "";
+  String connectionName = "";
 
   int failedPuts;
   int unansweredCalls;
@@ -79,8 +80,8 @@ final class Pod {
     if (machine.isDead()) {
       return;
     }
-    client = world.connectionName(slot);
-    RedisTransport raw = world.server().connect(client, world.networkEnvironment());
+    connectionName = world.connectionName(slot);
+    RedisTransport raw = world.server().connect(connectionName, world.networkEnvironment());
     connection = raw;
     StoreOptions options = new StoreOptions(Duration.ofSeconds(2), world.settings.commandTimeout);
     RedisFillStore.openAsync(new ProcessConnection(machine, raw), machine, options)
@@ -109,7 +110,8 @@ final class Pod {
   private void onEvent(CacheEvent event) {
     trace(event::toString);
     if (event instanceof CacheEvent.OutageServed
-        || (event instanceof CacheEvent.StoreFailed failed && READS.contains(failed.operation()))) {
+        || (event instanceof CacheEvent.StoreFailed failed
+            && READ_OPERATIONS.contains(failed.operation()))) {
       lastReadFailureNanos = world.scheduler.now();
     }
     if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
@@ -118,7 +120,7 @@ final class Pod {
       queuedInvalidations++;
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow) {
       queuedInvalidations++;
-      overflowed = true;
+      replayQueueOverflowed = true;
       droppedInvalidation |= !overflow.cleared();
     }
   }

@@ -26,7 +26,7 @@ final class PoolDeadlockCheck {
   private static final int CONNECTIONS = 2;
   private static final Duration QUERY_TIME = Duration.ofMillis(20);
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
-  private static final Claimant CONNECTED = new Claimant(null, true, 0, false);
+  private static final Claimant CALLER_WITH_CONNECTION = new Claimant(null, true, 0, false);
 
   private final LimitWorld world;
 
@@ -64,10 +64,10 @@ final class PoolDeadlockCheck {
     for (Pod pod : world.pods) {
       Pool pool = new Pool();
       for (int i = world.random.nextInt(world.limit.permits() + 1); i > 0; i--) {
-        calls.add(pod.call("load without a connection", withoutConnection(pod, pool)));
+        calls.add(pod.call("load without a connection", loadWithoutConnection(pod, pool)));
       }
       for (int i = 0; i < 2 * CONNECTIONS; i++) {
-        calls.add(pod.call("load in a transaction", inTransaction(pod, pool)));
+        calls.add(pod.call("load in a transaction", loadInTransaction(pod, pool)));
       }
     }
     CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
@@ -78,23 +78,23 @@ final class PoolDeadlockCheck {
     world.awaitAnswers();
   }
 
-  private CompletableFuture<?> withoutConnection(Pod pod, Pool pool) {
+  private CompletableFuture<?> loadWithoutConnection(Pod pod, Pool pool) {
     return withPermit(
         pod,
         Claimant.UNKNOWN,
         () -> pool.borrow().thenCompose(connected -> query(pod)).thenRun(pool::release));
   }
 
-  private CompletableFuture<?> inTransaction(Pod pod, Pool pool) {
+  private CompletableFuture<?> loadInTransaction(Pod pod, Pool pool) {
     return pool.borrow()
-        .thenCompose(connected -> withPermit(pod, CONNECTED, () -> query(pod)))
+        .thenCompose(connected -> withPermit(pod, CALLER_WITH_CONNECTION, () -> query(pod)))
         .whenComplete((done, failure) -> pool.release());
   }
 
   private static CompletableFuture<?> withPermit(
       Pod pod, Claimant caller, Supplier<CompletableFuture<?>> method) {
     UnsharedKey<String> key =
-        new UnsharedKey<>(BlockingCallers.of(pod.caches.get(LimitWorld.PLAIN)), "a row");
+        new UnsharedKey<>(BlockingCallers.of(pod.caches.get(LimitWorld.PLAIN_CACHE)), "a row");
     return new ClaimLoop<>(key, () -> caller, null, null)
         .retrieve(load -> method.get().thenApply(queried -> "a row"), new CompletableFuture<>());
   }
@@ -104,6 +104,6 @@ final class PoolDeadlockCheck {
   }
 
   private static Coordinator coordinator(Pod pod) {
-    return Coordinator.of(pod.caches.get(LimitWorld.PLAIN));
+    return Coordinator.of(pod.caches.get(LimitWorld.PLAIN_CACHE));
   }
 }

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProcessConnection implements RedisTransport {
   private final Machine machine;
-  private final RedisTransport raw;
+  private final RedisTransport delegate;
 
-  ProcessConnection(Machine machine, RedisTransport raw) {
+  ProcessConnection(Machine machine, RedisTransport delegate) {
     this.machine = machine;
-    this.raw = raw;
+    this.delegate = delegate;
   }
 
   private <T extends @Nullable Object> CompletionStage<T> completeOnMachine(
@@ -44,45 +44,45 @@ final class ProcessConnection implements RedisTransport {
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return completeOnMachine(raw.get(key));
+    return completeOnMachine(delegate.get(key));
   }
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
     List<CompletionStage<byte @Nullable []>> all = new ArrayList<>();
-    raw.getAll(keys).forEach(each -> all.add(completeOnMachine(each)));
+    delegate.getAll(keys).forEach(each -> all.add(completeOnMachine(each)));
     return all;
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return completeOnMachine(raw.evalsha(sha1, keys, args));
+    return completeOnMachine(delegate.evalsha(sha1, keys, args));
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return completeOnMachine(raw.eval(script, keys, args));
+    return completeOnMachine(delegate.eval(script, keys, args));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return completeOnMachine(raw.timeMicros(key));
+    return completeOnMachine(delegate.timeMicros(key));
   }
 
   @Override
   public Object nodeOf(byte[] key) {
-    return raw.nodeOf(key);
+    return delegate.nodeOf(key);
   }
 
   @Override
   public boolean shardedChannels() {
-    return raw.shardedChannels();
+    return delegate.shardedChannels();
   }
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
     HintSubscription subscription =
-        raw.subscribe(channel, message -> machine.receive(() -> onMessage.accept(message)));
+        delegate.subscribe(channel, message -> machine.receive(() -> onMessage.accept(message)));
     CompletionStage<Boolean> ready = completeOnMachine(subscription.ready());
     return new HintSubscription() {
       @Override
@@ -99,6 +99,6 @@ final class ProcessConnection implements RedisTransport {
 
   @Override
   public void close() {
-    raw.close();
+    delegate.close();
   }
 }

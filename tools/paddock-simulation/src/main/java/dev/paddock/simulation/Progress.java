@@ -22,8 +22,8 @@ final class Progress {
   private final long beginNanos = System.nanoTime();
   private final long limitNanos;
   private final @Nullable PrintWriter out;
-  private final AtomicLong nextNanos = new AtomicLong(PRINT_INTERVAL_NANOS);
-  private final CountDownLatch reported = new CountDownLatch(1);
+  private final AtomicLong nextPrintNanos = new AtomicLong(PRINT_INTERVAL_NANOS);
+  private final CountDownLatch reportPrinted = new CountDownLatch(1);
   private volatile boolean interrupted;
 
   /** Starts the clock. Progress is not printed if the writer is null. */
@@ -35,10 +35,10 @@ final class Progress {
   /** Prints a progress line if one is due, and returns whether the simulation should stop. */
   boolean shouldStop(LongSupplier worlds) {
     long elapsed = System.nanoTime() - beginNanos;
-    long next = nextNanos.get();
+    long next = nextPrintNanos.get();
     if (out != null
         && elapsed >= next
-        && nextNanos.compareAndSet(next, elapsed + PRINT_INTERVAL_NANOS)) {
+        && nextPrintNanos.compareAndSet(next, elapsed + PRINT_INTERVAL_NANOS)) {
       out.println(line(worlds.getAsLong(), elapsed));
       out.flush();
     }
@@ -55,7 +55,7 @@ final class Progress {
         worlds / seconds * 60);
   }
 
-  double seconds() {
+  double elapsedSeconds() {
     return (System.nanoTime() - beginNanos) / 1e9;
   }
 
@@ -75,7 +75,7 @@ final class Progress {
               interrupt();
               try {
                 // Ignore a timeout, and let the JVM exit without a report.
-                boolean unused = reported.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                boolean unused = reportPrinted.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
@@ -86,7 +86,7 @@ final class Progress {
   }
 
   void onReportPrinted(Thread hook) {
-    reported.countDown();
+    reportPrinted.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {

@@ -19,7 +19,7 @@ final class RandomChoices {
   /** Each run picks its chance of setting an option from these. All favor keeping the default. */
   private static final double[] DEFAULT_CHANCES = {0, 0.1, 0.3, 0.45, 0.45};
 
-  private static final Map<String, Double> SHORT_TIMES =
+  private static final Map<String, Double> BASE_OPTION_CHANCES =
       Map.ofEntries(
           entry("Builder.commandTimeout", 1.0),
           entry("CacheBuilder.timeToLive", 1.0),
@@ -54,7 +54,7 @@ final class RandomChoices {
           0.7,
           "CacheBuilder.maxQueuedLoads",
           1.0);
-  private static final Map<String, Double> TAG_OPTIONS =
+  private static final Map<String, Double> TAG_OPTION_CHANCES =
       Map.of(
           "CacheBuilder.tagLag",
           1.0,
@@ -69,7 +69,7 @@ final class RandomChoices {
 
   final SplittableRandom random;
   private final Map<String, Double> chances = new HashMap<>();
-  private final Set<String> used = new HashSet<>();
+  private final Set<String> usedMethods = new HashSet<>();
   private final double defaultChance;
 
   RandomChoices(WorldType kind, SplittableRandom random) {
@@ -81,7 +81,7 @@ final class RandomChoices {
             ? DEFAULT_CHANCES[random.nextInt(DEFAULT_CHANCES.length)]
             : 0;
     if (!any) {
-      chances.putAll(SHORT_TIMES);
+      chances.putAll(BASE_OPTION_CHANCES);
     }
     if (kind == WorldType.LIMIT) {
       // Never choose a random load limit, because LimitWorld configures its own.
@@ -91,7 +91,7 @@ final class RandomChoices {
     } else if (kind == WorldType.OPTIONS) {
       chances.putAll(LOAD_OPTION_CHANCES);
     } else if (kind == WorldType.TAGS) {
-      chances.putAll(TAG_OPTIONS);
+      chances.putAll(TAG_OPTION_CHANCES);
     } else if (kind == WorldType.EVICTION) {
       chances.put("CacheBuilder.tagLag", 1.0);
     } else if (kind == WorldType.REPLAY) {
@@ -122,17 +122,17 @@ final class RandomChoices {
   }
 
   void recordUse(String method) {
-    used.add(method);
+    usedMethods.add(method);
   }
 
-  Set<String> used() {
-    return used;
+  Set<String> usedMethods() {
+    return usedMethods;
   }
 
   /** Lists the options chosen so far. If more choices follow, appends the next random number. */
-  String inputs() {
+  String describeInputs() {
     boolean drawsMore = defaultChance > 0 || chances.containsKey("CallOptions.expectMiss");
-    return new TreeSet<>(used) + (drawsMore ? " " + random.nextLong() : "");
+    return new TreeSet<>(usedMethods) + (drawsMore ? " " + random.nextLong() : "");
   }
 
   Duration millis(int from, int below) {

@@ -51,11 +51,11 @@ final class ReceiptRules {
   /** The key's state at each lease request, by the lease ID that the load's fill will send. */
   private final Map<String, StateAtRequest> requests = new HashMap<>();
 
-  private long receiptEnds;
-  private boolean deleted;
-  private boolean unconfirmed;
+  private long receiptExpiresAt;
+  private boolean deletedSinceFill;
+  private boolean valueUnconfirmed;
   private int confirmingLoads;
-  private boolean hadRecord;
+  private boolean hadLeaseRecord;
 
   ReceiptRules(TrafficWorld world, String key) {
     this.world = world;
@@ -65,39 +65,40 @@ final class ReceiptRules {
   }
 
   void onEvicted() {
-    receiptEnds = 0;
-    deleted = false;
-    unconfirmed = false;
+    receiptExpiresAt = 0;
+    deletedSinceFill = false;
+    valueUnconfirmed = false;
   }
 
   /** Records another client's DEL, and returns the kind of value that it removes. */
   Removed recordPlainDelete() {
-    deleted = true;
-    return unconfirmed ? Removed.UNCONFIRMED_VALUE : Removed.VALUE;
+    deletedSinceFill = true;
+    return valueUnconfirmed ? Removed.UNCONFIRMED_VALUE : Removed.VALUE;
   }
 
-  void before() {
-    hadRecord = world.server().state(StoreKey.of(AdoptedForm.leaseKey(bytes(key)))) != null;
+  void beforeLeaseRequest() {
+    hadLeaseRecord = world.server().state(StoreKey.of(AdoptedForm.leaseKey(bytes(key)))) != null;
   }
 
-  void after(RedisRequest request, @Nullable Object reply) {
+  void afterRequest(RedisRequest request, @Nullable Object reply) {
     switch (RedisText.name(request)) {
       case "GET_OR_ACQUIRE" -> onLeaseRequest(request, RedisText.words(reply));
       case "ADOPTED_FILL" -> onFill(request);
-      case "RELEASE" -> receiptEnds = Math.min(receiptEnds, world.scheduler.now() + GRACE_NANOS);
+      case "RELEASE" ->
+          receiptExpiresAt = Math.min(receiptExpiresAt, world.scheduler.now() + GRACE_NANOS);
       default -> {}
     }
   }
 
   private void onLeaseRequest(RedisRequest request, List<String> reply) {
-    confirmingLoads = hadRecord ? confirmingLoads : 0;
+    confirmingLoads = hadLeaseRecord ? confirmingLoads : 0;
     boolean missing = world.valueAt(key) == null;
     boolean capped = missing && confirmingLoads >= MAX_CONFIRMING_LOADS;
-    int process = World.slot(request.client());
+    int process = World.processOf(request.client());
     long now = world.scheduler.now();
     boolean followsDelete = reply.get(6).endsWith("D");
-    if (deleted && (followsDelete || reply.get(6).endsWith("X"))) {
-      doubtTracker.add(process, now);
+    if (deletedSinceFill && (followsDelete || reply.get(6).endsWith("X"))) {
+      doubtTracker.recordDelete(process, now);
     }
     boolean inDoubt = doubtTracker.isInDoubt(process, now);
     requests.put(
@@ -106,14 +107,14 @@ final class ReceiptRules {
             missing && !capped,
             inDoubt,
             followsDelete,
-            !capped && (inDoubt || (setting == ConfirmLoads.AUTO && now < receiptEnds)),
+            !capped && (inDoubt || (setting == ConfirmLoads.AUTO && now < receiptExpiresAt)),
             missing ? confirmingLoads : 0));
     // A transaction that must run the method itself may get a lease although a value has been
     // stored since its miss. Do not count its load as a confirming load.
-    boolean replaces = world.shape.updates && RedisText.arg(request, 4).equals("REPLACE_BROKEN");
+    boolean replaces = world.shape.hasUpdates && RedisText.arg(request, 4).equals("REPLACE_BROKEN");
     if (reply.get(0).equals("GRANTED") && !missing && (!replaces || reply.get(6).endsWith("C"))) {
       confirmingLoads += confirmingLoads < MAX_CONFIRMING_LOADS ? 1 : 0;
-      if (!unconfirmed) {
+      if (!valueUnconfirmed) {
         world.reportViolation(Invariant.I35, "a load was granted beside " + world.valueAt(key));
       }
     }
@@ -148,10 +149,10 @@ final class ReceiptRules {
     }
     // Check whose value Redis holds, because all loads that share a lease get the reply STORED.
     if (load.arrival.name().equals(world.valueAt(key))) {
-      receiptEnds = TrafficCall.NEVER;
-      deleted = false;
-      unconfirmed = load.unconfirmed;
-      if (!unconfirmed) {
+      receiptExpiresAt = TrafficCall.NEVER;
+      deletedSinceFill = false;
+      valueUnconfirmed = load.unconfirmed;
+      if (!valueUnconfirmed) {
         // At the limit, use MAX + 1, as adopted_fill.lua does. This keeps the limit in force for
         // one more delete, which may come from a load that is still running.
         confirmingLoads =

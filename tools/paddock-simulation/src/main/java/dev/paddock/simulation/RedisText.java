@@ -64,7 +64,7 @@ final class RedisText {
     return words;
   }
 
-  static String request(RedisRequest request) {
+  static String formatRequest(RedisRequest request) {
     StringBuilder shown = new StringBuilder(name(request));
     for (int i = 0; i < Math.min(3, request.args().size()); i++) {
       shown.append(' ').append(truncate(text(request.args().get(i)), 60));
@@ -72,7 +72,7 @@ final class RedisText {
     return shown.toString();
   }
 
-  static String reply(@Nullable Object reply) {
+  static String formatReply(@Nullable Object reply) {
     // Mask the servers' run IDs, so that the same seed always prints the same trace.
     return truncate(
         RUN_ID.matcher(String.join(" ", words(reply))).replaceAll("RUN"), MAX_REPLY_LENGTH);

@@ -21,7 +21,7 @@ final class RefreshRules {
     this.world = world;
   }
 
-  void after(
+  void afterRequest(
       RedisRequest request,
       @Nullable Object reply,
       @Nullable KeyState before,
@@ -32,7 +32,7 @@ final class RefreshRules {
         && before != null
         && RedisText.words(reply).get(0).equals("STALE_GRANTED")) {
       expiries.put(owner(request), now + before.ttlMillis());
-      if (before.ttlMillis() > world.longestWindowMillis() + 3) {
+      if (before.ttlMillis() > world.maxRefreshWindowMillis() + 3) {
         world.reportViolation(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
       }
     } else if (name.equals("ADOPTED_REVOKE")) {

@@ -19,7 +19,7 @@ import java.util.SplittableRandom;
  * key. {@link TrafficShape#plan} describes the other steps.
  */
 final class SavePlans {
-  private static final long SECOND = 1_000_000L;
+  private static final long SECOND_MICROS = 1_000_000L;
   private static final int ROUNDS = 12;
 
   private SavePlans() {}
@@ -31,13 +31,13 @@ final class SavePlans {
   /** Plans ordinary traffic: once a minute, each cached row is saved during a stream of calls. */
   private static Plan ordinaryTraffic(TrafficShape shape, SplittableRandom random) {
     Plan plan = new Plan(List.of());
-    long span = 3 * SECOND + 2_000L * shape.medianMillis;
+    long span = 3 * SECOND_MICROS + 2_000L * shape.medianLoadMillis;
     for (int round = 0; round < ROUNDS; round++) {
-      long start = (60 * round + 15) * SECOND;
-      plan = plan.with(start - 15 * SECOND, Kind.LOOKUP, 0, 0, 0);
+      long start = (60 * round + 15) * SECOND_MICROS;
+      plan = plan.with(start - 15 * SECOND_MICROS, Kind.LOOKUP, 0, 0, 0);
       plan = plan.with(start, Kind.GET, 0, random.nextInt(1_000), span);
       for (int key = 0; key < shape.keys; key++) {
-        plan = plan.with(start + random.nextLong(SECOND), Kind.SAVE, 0, key, 0);
+        plan = plan.with(start + random.nextLong(SECOND_MICROS), Kind.SAVE, 0, key, 0);
       }
     }
     return plan;

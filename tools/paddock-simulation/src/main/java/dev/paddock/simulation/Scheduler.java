@@ -17,7 +17,7 @@ final class Scheduler {
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private long nowNanos;
-  private long nextNumber;
+  private long nextEventNumber;
 
   static final class Event implements Comparable<Event> {
     private final long dueNanos;
@@ -49,7 +49,7 @@ final class Scheduler {
 
   Event after(long delayNanos, Runnable task) {
     long due = nowNanos + Math.max(0, delayNanos);
-    Event event = new Event(due < 0 ? Long.MAX_VALUE : due, nextNumber++, task);
+    Event event = new Event(due < 0 ? Long.MAX_VALUE : due, nextEventNumber++, task);
     events.add(event);
     return event;
   }

@@ -25,8 +25,8 @@ import java.util.Objects;
  * shares the timeout of a load that had none.
  */
 final class SharingRules {
-  private static final int OVERLOAD_LOADS = 5;
-  private static final long COMMIT_WAIT = 2 * SECOND;
+  private static final int MIN_OVERLOAD_TIMEOUTS = 5;
+  private static final long COMMIT_WAIT_NANOS = 2 * SECOND;
 
   private final TrafficWorld world;
   private final TrafficHistory history;
@@ -147,7 +147,7 @@ final class SharingRules {
   }
 
   private static boolean isOverload(List<TrafficCall> streak) {
-    return streak.size() >= OVERLOAD_LOADS
+    return streak.size() >= MIN_OVERLOAD_TIMEOUTS
         && streak.get(streak.size() - 1).loadEnd - streak.get(0).loadEnd >= 2 * SECOND;
   }
 
@@ -215,7 +215,9 @@ final class SharingRules {
 
   /** Returns whether the source was overloaded, so that this load could only run with the lease. */
   private boolean needsLease(TrafficCall load) {
-    if (world.shape.hasTenants || world.shape.perUser || !history.isFaultFree(load.loadStart)) {
+    if (world.shape.hasTenants
+        || world.shape.hasUserArgument
+        || !history.isFaultFree(load.loadStart)) {
       return false;
     }
     List<TrafficCall> streak = timeoutStreak(load, load.loadStart, true);
@@ -264,7 +266,7 @@ final class SharingRules {
   private boolean mayHaveLostLease(TrafficCall load, long time) {
     return load.loadStatus == LoadStatus.CANCELLED
         || key.mayBeInvalidated(load, time)
-        || Math.min(load.releasedAt, time) - load.loadEnd >= COMMIT_WAIT;
+        || Math.min(load.releasedAt, time) - load.loadEnd >= COMMIT_WAIT_NANOS;
   }
 
   private void checkOneAtATime(TrafficCall load, TrafficCall earlier) {

@@ -60,7 +60,7 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--first",
       paramLabel = "S",
       description = "The seed of the first run. Default: a random one, which is printed.")
-  private @Nullable Long first;
+  private @Nullable Long firstSeed;
 
   @Option(
       names = "--seed",
@@ -74,7 +74,7 @@ public final class SimulateCommand implements Callable<Integer> {
       split = ",",
       hideParamSyntax = true,
       description = "With --seed: run only these steps of its plan.")
-  private @Nullable Set<Integer> keep;
+  private @Nullable Set<Integer> stepsToKeep;
 
   @Option(
       names = "--world",
@@ -144,15 +144,15 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    List<WorldType> kinds = kinds();
+    List<WorldType> kinds = selectedWorldTypes();
     if (threads < 1) {
       throw usageError("--threads must be at least 1, is " + threads);
     }
-    if (seed != null && (seeds != null || minutes != null || first != null || mutations)) {
+    if (seed != null && (seeds != null || minutes != null || firstSeed != null || mutations)) {
       throw usageError("--seed cannot be combined with --seeds, --minutes, --first or --mutations");
     }
     if (mutations) {
-      if (seeds != null || minutes != null || first != null || world != null) {
+      if (seeds != null || minutes != null || firstSeed != null || world != null) {
         throw usageError(
             "--mutations cannot be combined with --seeds, --minutes, --first or --world");
       }
@@ -171,13 +171,13 @@ public final class SimulateCommand implements Callable<Integer> {
     if (seed != null) {
       return replay(kinds, seed);
     }
-    if (keep != null) {
+    if (stepsToKeep != null) {
       throw usageError("--keep requires --seed");
     }
     return search(kinds);
   }
 
-  private List<WorldType> kinds() {
+  private List<WorldType> selectedWorldTypes() {
     if (world == null) {
       return List.of(WorldType.values());
     }
@@ -191,25 +191,25 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private int replay(List<WorldType> kinds, long seed) {
-    WorldType kind = new Simulator(kinds).kindOf(seed);
+    WorldType kind = new Simulator(kinds).worldTypeOf(seed);
     checkKeep(kind, seed);
-    World run = Simulator.run(kind, seed, keep, !json);
+    World run = Simulator.run(kind, seed, stepsToKeep, !json);
     Violation violation = run.violation();
     TrafficReport traffic = new TrafficReport();
     if (violation == null && run instanceof TrafficWorld calls) {
-      traffic.add(calls, calls.control());
+      traffic.add(calls, calls.runControl());
     }
     if (json) {
       out()
           .println(
-              report(
+              jsonReport(
                   1,
                   0,
                   run.faultCounts,
                   traffic,
                   violation == null
                       ? List.of()
-                      : List.of(new FailedRun(kind, seed, keep, violation)),
+                      : List.of(new FailedRun(kind, seed, stepsToKeep, violation)),
                   seed));
       out().flush();
       return violation == null ? 0 : 1;
@@ -228,11 +228,11 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private void checkKeep(WorldType kind, long seed) {
-    if (keep == null) {
+    if (stepsToKeep == null) {
       return;
     }
     int steps = kind.create(seed, plan -> plan, false).plan.steps().size();
-    for (int number : keep) {
+    for (int number : stepsToKeep) {
       if (number < 0 || number >= steps) {
         throw usageError(
             "--keep: the plan of this world has the steps 0 to " + (steps - 1) + ", not " + number);
@@ -253,7 +253,7 @@ public final class SimulateCommand implements Callable<Integer> {
     }
     double limit =
         minutes != null ? minutes.doubleValue() : seeds != null ? MAX_MINUTES : DEFAULT_MINUTES;
-    long from = first != null ? first : new SplittableRandom().nextLong(1L << 40);
+    long from = firstSeed != null ? firstSeed : new SplittableRandom().nextLong(1L << 40);
     if (!json) {
       out()
           .println(
@@ -282,7 +282,7 @@ public final class SimulateCommand implements Callable<Integer> {
         seeds != null ? seeds : Long.MAX_VALUE / 2,
         threads,
         () -> progress.shouldStop(simulator::runCount));
-    double seconds = progress.seconds();
+    double seconds = progress.elapsedSeconds();
     List<FailedRun> found = new ArrayList<>();
     for (FailedRun each : simulator.failures()) {
       // Skip the slow shrinking after Ctrl-C. The full plan reproduces the violation too.
@@ -291,7 +291,7 @@ public final class SimulateCommand implements Callable<Integer> {
     if (json) {
       out()
           .println(
-              report(
+              jsonReport(
                   simulator.runCount(),
                   seconds,
                   simulator.faultCounts(),
@@ -320,7 +320,7 @@ public final class SimulateCommand implements Callable<Integer> {
       out().println();
       out().println(each.violation());
       out().println("  seed " + each.seed() + " of the world " + each.world().label());
-      out().println("  " + each.command());
+      out().println("  " + each.replayCommand());
       out().println("  To keep it as a test, add this row to a table in SimulationTest:");
       out().println("    " + each.testRow());
     }
@@ -332,7 +332,7 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  static String report(
+  static String jsonReport(
       long worlds,
       double seconds,
       Map<Kind, Long> faultCounts,
@@ -363,7 +363,7 @@ public final class SimulateCommand implements Callable<Integer> {
                         + ",\"what\":"
                         + quoted(each.violation().description())
                         + ",\"replay\":"
-                        + quoted(each.command())
+                        + quoted(each.replayCommand())
                         + "}")
             .collect(Collectors.joining(",")));
     return text.append("]}").toString();

@@ -21,7 +21,7 @@ record SimulatedKey(
     Function<byte[], @Nullable Found<String>> decoder,
     @Nullable Signals<String> signals,
     @Nullable Transaction transaction,
-    Runnable removal)
+    Runnable evictionTask)
     implements AppKey<String> {
   @Override
   public byte[] engineKey() {

@@ -29,19 +29,19 @@ final class Simulator {
     ENGINE_LOG.setLevel(Level.OFF);
   }
 
-  private final List<WorldType> kinds;
+  private final List<WorldType> worldTypes;
   private final ReentrantLock lock = new ReentrantLock();
   private final List<FailedRun> failedRuns = new ArrayList<>();
   private final Map<Kind, Long> faultCounts = new EnumMap<>(Kind.class);
   private final TrafficReport traffic = new TrafficReport();
   private final AtomicLong runCount = new AtomicLong();
 
-  Simulator(List<WorldType> kinds) {
-    this.kinds = List.copyOf(kinds);
+  Simulator(List<WorldType> worldTypes) {
+    this.worldTypes = List.copyOf(worldTypes);
   }
 
   static World run(WorldType kind, long seed, @Nullable Set<Integer> keep, boolean traced) {
-    return run(kind.create(seed, plan -> keep == null ? plan : plan.keep(keep), traced));
+    return run(kind.create(seed, plan -> keep == null ? plan : plan.withOnlySteps(keep), traced));
   }
 
   static World run(World world) {
@@ -50,8 +50,8 @@ final class Simulator {
   }
 
   /** Returns the world for a seed. Consecutive seeds cycle through the selected worlds. */
-  WorldType kindOf(long seed) {
-    return kinds.get((int) Math.floorMod(seed, (long) kinds.size()));
+  WorldType worldTypeOf(long seed) {
+    return worldTypes.get((int) Math.floorMod(seed, (long) worldTypes.size()));
   }
 
   /** Runs up to {@code count} consecutive seeds, stopping at a violation or when time is up. */
@@ -64,7 +64,7 @@ final class Simulator {
           new Thread(
               () -> {
                 try {
-                  work(first, count, next, timeIsOver);
+                  runSeeds(first, count, next, timeIsOver);
                 } catch (RuntimeException | Error e) {
                   failed.incrementAndGet();
                   throw e;
@@ -87,7 +87,7 @@ final class Simulator {
     }
   }
 
-  private void work(long first, long count, AtomicLong next, BooleanSupplier timeIsOver) {
+  private void runSeeds(long first, long count, AtomicLong next, BooleanSupplier timeIsOver) {
     Map<Kind, Long> own = new EnumMap<>(Kind.class);
     while (true) {
       long index = next.getAndIncrement();
@@ -95,7 +95,7 @@ final class Simulator {
         break;
       }
       long seed = first + index;
-      WorldType kind = kindOf(seed);
+      WorldType kind = worldTypeOf(seed);
       World world = run(kind, seed, null, false);
       runCount.incrementAndGet();
       world.faultCounts.forEach((fault, times) -> own.merge(fault, times, Long::sum));
@@ -108,7 +108,7 @@ final class Simulator {
           lock.unlock();
         }
       } else if (world instanceof TrafficWorld run) {
-        compare(run, run.control());
+        compare(run, run.runControl());
       }
     }
     lock.lock();

@@ -66,11 +66,11 @@ final class Source {
   }
 
   void apply(Change change) {
-    change.rows.forEach(row -> row.oracle.change());
+    change.rows.forEach(row -> row.oracle.incrementVersion());
     world.trace.add("source", () -> "has " + change.rows.stream().map(SourceRow::value).toList());
   }
 
-  Cache<String, String> build(Pod pod, CacheBuilder<String, String> builder) {
+  Cache<String, String> buildCache(Pod pod, CacheBuilder<String, String> builder) {
     return world.settings.build(builder, loader(pod), bulkLoader(pod));
   }
 
@@ -119,7 +119,7 @@ final class Source {
   private void check(
       Pod pod, String verb, SourceRow row, CompletableFuture<@Nullable String> answer) {
     long began = world.scheduler.now();
-    long rollbacks = row.oracle.rollbacks();
+    long rollbacks = row.oracle.redisRollbacks();
     long own = row.ownMinVersion(pod);
     long fleet = row.oracle.minVersion();
     String what = verb + " " + row.key;
@@ -129,7 +129,7 @@ final class Source {
                 value -> {
                   if (value == null
                       || value.equals(CacheSettings.FALLBACK)
-                      || rollbacks != row.oracle.rollbacks()) {
+                      || rollbacks != row.oracle.redisRollbacks()) {
                     return;
                   }
                   long version = Values.versionOf(value);
@@ -151,14 +151,14 @@ final class Source {
   }
 
   private AsyncLoader<String, String> loader(Pod pod) {
-    return (key, context) -> this.<@Nullable String>delayed(pod, query(pod, key, context));
+    return (key, context) -> this.<@Nullable String>completeLater(pod, query(pod, key, context));
   }
 
   private AsyncBulkLoader<String, String> bulkLoader(Pod pod) {
     return (keys, context) -> {
       Map<String, String> found = new HashMap<>();
       keys.forEach(key -> found.put(key, query(pod, key, context.of(key))));
-      return delayed(pod, found);
+      return completeLater(pod, found);
     };
   }
 
@@ -172,7 +172,7 @@ final class Source {
     return row.value();
   }
 
-  <T extends @Nullable Object> CompletableFuture<T> delayed(Pod pod, T value) {
+  <T extends @Nullable Object> CompletableFuture<T> completeLater(Pod pod, T value) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long nanos =
         world.choices.millis(1, world.shouldInject(Kind.LONG_LOAD) ? 4_000 : 150).toNanos();

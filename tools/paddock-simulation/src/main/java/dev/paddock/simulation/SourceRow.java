@@ -30,7 +30,7 @@ final class SourceRow {
   }
 
   void raiseOwnMinVersion(Pod pod, VersionOracle.WriteStart write, long version) {
-    if (write.rollbacks() == oracle.rollbacks()) {
+    if (write.rollbacks() == oracle.redisRollbacks()) {
       ownMinVersions.merge(pod, version, Math::max);
     }
   }

@@ -73,9 +73,9 @@ final class TrafficApp {
   }
 
   /** Runs a transaction, which optionally changes a row and then makes the calls in order. */
-  void transaction(Behavior behavior, List<Arrival> arrivals) {
+  void runTransaction(Behavior behavior, List<Arrival> arrivals) {
     Transaction transaction = new Transaction(behavior);
-    CompletableFuture<?> steps = change(transaction, arrivals.get(0).key());
+    CompletableFuture<?> steps = changeRow(transaction, arrivals.get(0).key());
     for (Arrival arrival : arrivals) {
       steps =
           steps
@@ -87,7 +87,7 @@ final class TrafficApp {
     pod.call("transaction of " + arrivals.get(0).name(), transaction.committed);
   }
 
-  private CompletableFuture<?> change(Transaction transaction, String key) {
+  private CompletableFuture<?> changeRow(Transaction transaction, String key) {
     if (transaction.behavior.change() == Change.NONE) {
       return DONE;
     }
@@ -99,7 +99,7 @@ final class TrafficApp {
       return DONE;
     }
     if (world.isControl) {
-      return done(redis.del(bytes(key)));
+      return ignoreFailure(redis.del(bytes(key)));
     }
     evict(key);
     return awaitPendingWrites(key);
@@ -296,10 +296,12 @@ final class TrafficApp {
       CompletableFuture<Boolean> query = world.source.query(arrival.workNanos(), this::readRow);
       boolean goesOn = arrival.fate() == PlannedOutcome.LEAVES && load != null && load.isGranted();
       cancelled
-          .thenCompose(gone -> goesOn ? done(requireNonNull(load).grant().whenNoWaiters()) : DONE)
+          .thenCompose(
+              gone -> goesOn ? ignoreFailure(requireNonNull(load).grant().whenNoWaiters()) : DONE)
           .thenRun(() -> query.cancel(false));
       return query
-          .<@Nullable String>handleAsync((done, failure) -> end(failure), pod.machine.executor())
+          .<@Nullable String>handleAsync(
+              (done, failure) -> finishLoad(failure), pod.machine.executor())
           .thenCompose(
               value ->
                   (call.loadStatus == LoadStatus.VALUE ? put(load, requireNonNull(value)) : DONE)
@@ -308,14 +310,14 @@ final class TrafficApp {
 
     private void readRow() {
       int committed = world.writer.read(arrival);
-      call.version =
+      call.rowVersion =
           call.transaction == null
               ? committed
               : call.transaction.changes.getOrDefault(arrival.key(), committed);
     }
 
     /** Runs the rest of the cached method after its query, and records the outcome. */
-    private @Nullable String end(@Nullable Throwable queryFailure) {
+    private @Nullable String finishLoad(@Nullable Throwable queryFailure) {
       Throwable failure =
           queryFailure != null
               ? queryFailure
@@ -357,7 +359,7 @@ final class TrafficApp {
             () ->
                 world.scheduler.after(
                     TrafficHistory.TOLERANCE_NANOS,
-                    () -> call.cachedAfterEnd = world.valueAt(redisKey)));
+                    () -> call.cachedAfterTransaction = world.valueAt(redisKey)));
       }
       if (transaction == null || !transaction.behavior.defersPuts()) {
         return store(load, value);
@@ -415,11 +417,11 @@ final class TrafficApp {
     }
 
     private CompletableFuture<Boolean> set(String value) {
-      return done(redis.set(redisKey, value));
+      return ignoreFailure(redis.set(redisKey, value));
     }
   }
 
-  private static CompletableFuture<Boolean> done(CompletableFuture<?> step) {
+  private static CompletableFuture<Boolean> ignoreFailure(CompletableFuture<?> step) {
     return step.handle((ended, failure) -> true);
   }
 }

@@ -71,7 +71,7 @@ final class TrafficCall {
   long answeredAt = NEVER;
   @Nullable LoadStatus loadStatus;
 
-  int version;
+  int rowVersion;
 
   /** The result or exception of this call's own load, if it ran one. */
   @Nullable Object outcome;
@@ -95,7 +95,7 @@ final class TrafficCall {
   boolean followsDelete;
 
   /** The value in Redis shortly after this load's transaction ended. */
-  @Nullable String cachedAfterEnd;
+  @Nullable String cachedAfterTransaction;
 
   /** Whether the process had just asked Redis for the lease when the load began. */
   boolean askedForLease;

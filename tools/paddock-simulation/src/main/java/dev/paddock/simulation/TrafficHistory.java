@@ -102,15 +102,15 @@ final class TrafficHistory {
   /** Whether Redis has answered throughout, although it may have refused writes. */
   boolean redisAlwaysAnswered = true;
 
-  private long firstFault = NEVER;
+  private long firstFaultAt = NEVER;
   private final Map<String, List<Write>> writes = new HashMap<>();
   private final Map<String, List<Delete>> deletes = new HashMap<>();
   private final Map<String, List<Long>> revocations = new HashMap<>();
-  private final Map<String, TrafficCall> byName = new HashMap<>();
+  private final Map<String, TrafficCall> callsByName = new HashMap<>();
 
   void add(TrafficCall call) {
     calls.add(call);
-    byName.put(call.arrival.name(), call);
+    callsByName.put(call.arrival.name(), call);
   }
 
   void recordRevocation(String key, long time) {
@@ -127,18 +127,18 @@ final class TrafficHistory {
 
   /** Returns the call that loaded a value, or null if the argument is not a loaded value. */
   @Nullable TrafficCall loadOf(@Nullable Object value) {
-    return value instanceof String name ? byName.get(name) : null;
+    return value instanceof String name ? callsByName.get(name) : null;
   }
 
   void recordRedisFault(Step fault, long time) {
-    firstFault = Math.min(firstFault, time);
+    firstFaultAt = Math.min(firstFaultAt, time);
     faultsEnd = Math.max(faultsEnd, time + fault.spanMicros() * 1_000);
     redisAlwaysAnswered &= fault.kind() == Kind.OOM || fault.kind() == Kind.READONLY;
   }
 
   /** Returns whether the time is before the first Redis fault, or after recovery. */
   boolean isFaultFree(long time) {
-    return time + 2 * TOLERANCE_NANOS < firstFault || time >= recoveredAt;
+    return time + 2 * TOLERANCE_NANOS < firstFaultAt || time >= recoveredAt;
   }
 
   long inProgressAt(long time) {
@@ -149,7 +149,7 @@ final class TrafficHistory {
     return calls.stream().map(call -> call.arrival.key()).distinct().sorted().toList();
   }
 
-  KeyHistory of(String key) {
+  KeyHistory forKey(String key) {
     List<TrafficCall> ofKey = calls.stream().filter(c -> c.arrival.key().equals(key)).toList();
     return new KeyHistory(
         ofKey,

@@ -29,14 +29,14 @@ final class TrafficReport {
 
     // The enum is still immutable, because these functions are stateless.
     @SuppressWarnings("ImmutableEnumChecker")
-    private final ToLongFunction<TrafficCall> of;
+    private final ToLongFunction<TrafficCall> perCall;
 
-    Measure(ToLongFunction<TrafficCall> of) {
-      this.of = of;
+    Measure(ToLongFunction<TrafficCall> perCall) {
+      this.perCall = perCall;
     }
 
     long total(List<TrafficCall> calls) {
-      return calls.stream().mapToLong(of).sum();
+      return calls.stream().mapToLong(perCall).sum();
     }
 
     /** Compares the totals. Mean latency must exceed the control's by 10% plus 2 ms to be worse. */
@@ -78,7 +78,7 @@ final class TrafficReport {
   }
 
   private record Seeds(long count, long first) {
-    Seeds and(Seeds other) {
+    Seeds plus(Seeds other) {
       return new Seeds(count + other.count, Math.min(first, other.first));
     }
   }
@@ -88,7 +88,7 @@ final class TrafficReport {
     long calls;
     long loads;
     long errors;
-    private long nanos;
+    private long totalLatencyNanos;
 
     /** The number of calls per latency in milliseconds. Timeouts limit the number of entries. */
     private final TreeMap<Long, Long> latencies = new TreeMap<>();
@@ -97,14 +97,14 @@ final class TrafficReport {
       calls += run.size();
       loads += Measure.LOADS.total(run);
       errors += Measure.ERRORS.total(run);
-      nanos += Measure.LATENCY.total(run);
+      totalLatencyNanos += Measure.LATENCY.total(run);
       for (TrafficCall call : run) {
-        latencies.merge(Measure.LATENCY.of.applyAsLong(call) / 1_000_000L, 1L, Long::sum);
+        latencies.merge(Measure.LATENCY.perCall.applyAsLong(call) / 1_000_000L, 1L, Long::sum);
       }
     }
 
     long meanMillis() {
-      return nanos / Math.max(1, calls) / 1_000_000L;
+      return totalLatencyNanos / Math.max(1, calls) / 1_000_000L;
     }
 
     private long millisAt(double quantile) {
@@ -156,13 +156,13 @@ final class TrafficReport {
       Map<Cause, Long> excess = new EnumMap<>(Cause.class);
       for (TrafficCall call : run.plannedCalls()) {
         TrafficCall controlCall = requireNonNull(controlCalls.get(call.arrival));
-        long more = measure.of.applyAsLong(call) - measure.of.applyAsLong(controlCall);
+        long more = measure.perCall.applyAsLong(call) - measure.perCall.applyAsLong(controlCall);
         if (more > 0) {
           excess.merge(cause(run, call, without, controlCall), more, Long::sum);
         }
       }
       Cause main = Collections.max(excess.entrySet(), Map.Entry.comparingByValue()).getKey();
-      regressions.merge(new Regression(measure, main), new Seeds(1, run.seed), Seeds::and);
+      regressions.merge(new Regression(measure, main), new Seeds(1, run.seed), Seeds::plus);
     }
   }
 
@@ -174,7 +174,7 @@ final class TrafficReport {
     if (call.isRejected()) {
       return Cause.OVERLOAD;
     }
-    TrafficHistory.KeyHistory plain = without.history.of(call.arrival.key());
+    TrafficHistory.KeyHistory plain = without.history.forKey(call.arrival.key());
     if (!controlCall.ranLoad()
         && plain.loads().stream()
             .filter(load -> controlCall.answer != null && controlCall.answer.equals(load.outcome))
@@ -187,7 +187,7 @@ final class TrafficReport {
     if (call.waitEnd() - call.missedAt <= TOLERANCE_NANOS) {
       return controlCall.ranLoad() ? Cause.SOURCE : Cause.LATER;
     }
-    TrafficHistory.KeyHistory key = run.history.of(call.arrival.key());
+    TrafficHistory.KeyHistory key = run.history.forKey(call.arrival.key());
     long end = call.waitEnd();
     List<TrafficCall> awaited = key.otherLoads(call, call.missedAt, end - TOLERANCE_NANOS).toList();
     Map<Cause, Predicate<TrafficCall>> causes = new EnumMap<>(Cause.class);

@@ -31,7 +31,7 @@ final class TrafficShape {
           Kind.READONLY,
           Kind.OOM);
 
-  private static final List<ConfirmLoads> SETTINGS =
+  private static final List<ConfirmLoads> CONFIRM_SETTINGS =
       List.of(ConfirmLoads.AUTO, ConfirmLoads.AUTO, ConfirmLoads.ALWAYS, ConfirmLoads.NEVER);
 
   /**
@@ -55,22 +55,22 @@ final class TrafficShape {
   final boolean hasTenants;
 
   /** Whether the method has an argument that is not part of its key. */
-  final boolean perUser;
+  final boolean hasUserArgument;
 
   /** Whether each process makes a warm-up call before the plan starts. */
-  final boolean warm;
+  final boolean hasWarmUp;
 
-  final int medianMillis;
-  final int capacity;
+  final int medianLoadMillis;
+  final int sourceCapacity;
   final int timeoutMillis;
 
   /** The standard deviation of a load time's logarithm. */
-  private final double spread;
+  private final double loadTimeSigma;
 
-  final boolean transactions;
+  final boolean hasTransactions;
 
   /** Whether transactions are read-write, and some of them change rows. */
-  final boolean updates;
+  final boolean hasUpdates;
 
   /** Whether the puts of a transaction wait for its commit. */
   final boolean defersPuts;
@@ -87,42 +87,42 @@ final class TrafficShape {
   TrafficShape(Incident incident) {
     this.incident = incident;
     processes = incident.processes();
-    perUser = incident.perUser();
-    medianMillis = incident.loadMillis();
-    capacity = incident.capacity();
+    hasUserArgument = incident.perUser();
+    medianLoadMillis = incident.loadMillis();
+    sourceCapacity = incident.capacity();
     timeoutMillis = incident.timeoutMillis();
     keys = 1;
     outcomesByKey.add(List.of(PlannedOutcome.VALUE));
-    spread = 0;
-    warm = true;
+    loadTimeSigma = 0;
+    hasWarmUp = true;
     confirmLoads = ConfirmLoads.AUTO;
     ordinaryTraffic = false;
     deletesOwnKey = false;
     hasTenants = false;
-    transactions = false;
-    updates = false;
+    hasTransactions = false;
+    hasUpdates = false;
     defersPuts = true;
     transactionalThirds = 0;
   }
 
   TrafficShape(WorldType kind, SplittableRandom random) {
     incident = null;
-    updates = kind == WorldType.UPDATES;
-    boolean deletes = kind == WorldType.DELETES || updates;
+    hasUpdates = kind == WorldType.UPDATES;
+    boolean deletes = kind == WorldType.DELETES || hasUpdates;
     ordinaryTraffic = deletes && random.nextBoolean();
     boolean unusualDeletes = deletes && !ordinaryTraffic;
-    confirmLoads = unusualDeletes ? pick(random, SETTINGS) : ConfirmLoads.AUTO;
-    deletesOwnKey = unusualDeletes && !updates && random.nextInt(4) == 0;
+    confirmLoads = unusualDeletes ? pick(random, CONFIRM_SETTINGS) : ConfirmLoads.AUTO;
+    deletesOwnKey = unusualDeletes && !hasUpdates && random.nextInt(4) == 0;
     processes = random.nextInt(1, random.nextBoolean() ? 5 : 17);
-    transactions = !ordinaryTraffic && random.nextInt(4) == 0;
-    keys = transactions ? random.nextInt(2, 9) : random.nextInt(1, 4);
+    hasTransactions = !ordinaryTraffic && random.nextInt(4) == 0;
+    keys = hasTransactions ? random.nextInt(2, 9) : random.nextInt(1, 4);
     hasTenants = !deletes && random.nextInt(5) == 0;
-    perUser = random.nextInt(4) == 0;
-    warm = random.nextInt(4) > 0;
-    medianMillis = pick(random, List.of(30, 100, 300, 800));
-    spread = pick(random, List.of(0.0, 0.3, 1.3));
-    capacity = pick(random, List.of(2, 8, 64));
-    timeoutMillis = Math.max(3 * medianMillis, pick(random, List.of(500, 2_000, 10_000)));
+    hasUserArgument = random.nextInt(4) == 0;
+    hasWarmUp = random.nextInt(4) > 0;
+    medianLoadMillis = pick(random, List.of(30, 100, 300, 800));
+    loadTimeSigma = pick(random, List.of(0.0, 0.3, 1.3));
+    sourceCapacity = pick(random, List.of(2, 8, 64));
+    timeoutMillis = Math.max(3 * medianLoadMillis, pick(random, List.of(500, 2_000, 10_000)));
     List<PlannedOutcome> unusual =
         List.of(PlannedOutcome.values()).subList(1, PlannedOutcome.values().length);
     boolean plain = ordinaryTraffic || random.nextInt(3) == 0;
@@ -137,8 +137,8 @@ final class TrafficShape {
       }
       outcomesByKey.add(ofKey);
     }
-    defersPuts = !updates || random.nextBoolean();
-    transactionalThirds = updates ? random.nextInt(4) : 0;
+    defersPuts = !hasUpdates || random.nextBoolean();
+    transactionalThirds = hasUpdates ? random.nextInt(4) : 0;
   }
 
   static <T> T pick(SplittableRandom random, List<T> choices) {
@@ -155,16 +155,16 @@ final class TrafficShape {
   }
 
   Arrival arrival(SplittableRandom random, String name, int process, int key) {
-    double work = 1e6 * medianMillis * Math.exp(spread * random.nextGaussian());
+    double work = 1e6 * medianLoadMillis * Math.exp(loadTimeSigma * random.nextGaussian());
     return new Arrival(
         name,
         process,
         key(key),
         hasTenants ? random.nextInt(2) : 0,
-        perUser ? random.nextInt(3) : 0,
+        hasUserArgument ? random.nextInt(3) : 0,
         pick(random, outcomesByKey.get(key)),
         Math.max(SHORTEST_LOAD_NANOS, (long) work),
-        SHORTEST_LOAD_NANOS + random.nextLong(2_000_000L * medianMillis));
+        SHORTEST_LOAD_NANOS + random.nextLong(2_000_000L * medianLoadMillis));
   }
 
   /**
@@ -180,13 +180,17 @@ final class TrafficShape {
     if (random.nextInt(4) > 0) {
       plan = plan.with(0, Kind.GET, 0, random.nextInt(1_000), length);
     }
-    plan = add(plan, random, random.nextInt(1, 4), length, List.of(Kind.GET_MANY));
-    plan = add(plan, random, transactions ? random.nextInt(1, 4) : 0, length, List.of(Kind.CHANGE));
+    plan = addRandomSteps(plan, random, random.nextInt(1, 4), length, List.of(Kind.GET_MANY));
+    plan =
+        addRandomSteps(
+            plan, random, hasTransactions ? random.nextInt(1, 4) : 0, length, List.of(Kind.CHANGE));
     int writes = pick(random, List.of(0, 3, 10, 40));
-    plan = add(plan, random, writes, length, List.of(Kind.INVALIDATE, Kind.INVALIDATE, Kind.PUT));
-    plan = add(plan, random, random.nextInt(3) == 0 ? 1 : 0, length, SOURCE_FAULTS);
+    plan =
+        addRandomSteps(
+            plan, random, writes, length, List.of(Kind.INVALIDATE, Kind.INVALIDATE, Kind.PUT));
+    plan = addRandomSteps(plan, random, random.nextInt(3) == 0 ? 1 : 0, length, SOURCE_FAULTS);
     int redisFaults = random.nextInt(3) == 0 ? random.nextInt(1, 3) : 0;
-    plan = add(plan, random, redisFaults, length, REDIS_FAULTS);
+    plan = addRandomSteps(plan, random, redisFaults, length, REDIS_FAULTS);
     // Add a clear and a herd to each fault, because a fault matters only if there are misses.
     for (Step step : plan.steps()) {
       if (step.kind().isFault()) {
@@ -197,7 +201,8 @@ final class TrafficShape {
     return plan;
   }
 
-  private Plan add(Plan plan, SplittableRandom random, int count, long length, List<Kind> kinds) {
+  private Plan addRandomSteps(
+      Plan plan, SplittableRandom random, int count, long length, List<Kind> kinds) {
     for (int i = 0; i < count; i++) {
       Kind kind = pick(random, kinds);
       long at = random.nextLong(kind.isFault() ? length / 2 : length);
@@ -218,15 +223,15 @@ final class TrafficShape {
             processes,
             keys,
             hasTenants ? ", tenants" : "",
-            perUser ? ", per user" : "",
-            warm ? "" : ", cold",
+            hasUserArgument ? ", per user" : "",
+            hasWarmUp ? "" : ", cold",
             confirmLoads == ConfirmLoads.AUTO ? "" : ", confirms " + confirmLoads,
             deletesOwnKey ? ", deletes its own key" : "",
             defersPuts ? "" : ", puts immediately",
-            updates ? ", " + transactionalThirds + " of 3 readers in transactions" : "",
-            medianMillis,
-            spread,
-            capacity,
+            hasUpdates ? ", " + transactionalThirds + " of 3 readers in transactions" : "",
+            medianLoadMillis,
+            loadTimeSigma,
+            sourceCapacity,
             timeoutMillis,
             outcomesByKey);
   }

@@ -29,7 +29,7 @@ final class TrafficSource {
   TrafficSource(Scheduler scheduler, TrafficShape shape) {
     this.scheduler = scheduler;
     this.timeoutNanos = shape.timeoutMillis * 1_000_000L;
-    this.freeSlots = shape.capacity;
+    this.freeSlots = shape.sourceCapacity;
   }
 
   void stall(long nanos) {

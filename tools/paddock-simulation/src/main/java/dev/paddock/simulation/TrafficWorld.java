@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class TrafficWorld extends FleetWorld {
   static final Duration MAX_WAIT = Duration.ofSeconds(30);
-  private static final Set<String> REMOVALS = Set.of("APP_DEL", "ADOPTED_REVOKE");
+  private static final Set<String> REMOVAL_SCRIPTS = Set.of("APP_DEL", "ADOPTED_REVOKE");
 
   final TrafficShape shape;
   final @Nullable TrafficLimit limit;
@@ -60,7 +60,7 @@ final class TrafficWorld extends FleetWorld {
 
   private final WorldType kind;
   private final Map<String, TrafficApp> apps = new HashMap<>();
-  private final Map<String, HedgeRules> hedges = new HashMap<>();
+  private final Map<String, HedgeRules> hedgeRules = new HashMap<>();
   private final Map<String, ReceiptRules> receipts = new HashMap<>();
 
   /** The calls of the plan, without those that prepare the run or check its recovery. */
@@ -129,7 +129,7 @@ final class TrafficWorld extends FleetWorld {
   }
 
   /** Runs the same plan without Paddock. */
-  TrafficWorld control() {
+  TrafficWorld runControl() {
     TrafficWorld control = of(kind, seed, shape.incident, null, whole -> plan, false, true);
     control.run();
     return control;
@@ -145,7 +145,7 @@ final class TrafficWorld extends FleetWorld {
     for (int i = 0; i < cacheCount(); i++) {
       caches.add(buildCache(paddock, i == 0 ? "c" : "c" + i));
     }
-    apps.put(pod.client, new TrafficApp(this, pod, caches));
+    apps.put(pod.connectionName, new TrafficApp(this, pod, caches));
   }
 
   private int cacheCount() {
@@ -167,12 +167,12 @@ final class TrafficWorld extends FleetWorld {
   }
 
   private TrafficApp app(int process) {
-    return requireNonNull(apps.get(pods.get(process).client));
+    return requireNonNull(apps.get(pods.get(process).connectionName));
   }
 
   @Override
-  String inputs() {
-    return super.inputs()
+  String describeInputs() {
+    return super.describeInputs()
         + describe()
         + shape.arrival(random, "sample", 0, shape.randomKey(random));
   }
@@ -185,11 +185,11 @@ final class TrafficWorld extends FleetWorld {
   void start() {
     super.start();
     trace.add("world", this::describe);
-    for (int i = 0; shape.warm && i < shape.processes * cacheCount(); i++) {
+    for (int i = 0; shape.hasWarmUp && i < shape.processes * cacheCount(); i++) {
       callOnce("warm-up" + i, i / cacheCount(), "c::warm" + i);
       awaitAnswers();
     }
-    isWarm = shape.warm && history.calls.stream().allMatch(TrafficCall::ranLoad);
+    isWarm = shape.hasWarmUp && history.calls.stream().allMatch(TrafficCall::ranLoad);
     history.calls.clear();
     if (shape.deletesOwnKey) {
       writer.letMethodDelete(TrafficShape.key(0));
@@ -199,7 +199,7 @@ final class TrafficWorld extends FleetWorld {
   /** Creates a call whose load takes the median time and returns a value. */
   Arrival plainCall(String name, int process, String key) {
     return new Arrival(
-        name, process, key, 0, 0, PlannedOutcome.VALUE, shape.medianMillis * 1_000_000L, 0);
+        name, process, key, 0, 0, PlannedOutcome.VALUE, shape.medianLoadMillis * 1_000_000L, 0);
   }
 
   private void callOnce(String name, int process, String key) {
@@ -216,14 +216,14 @@ final class TrafficWorld extends FleetWorld {
     }
     int key = shape.randomKey(own);
     switch (step.kind()) {
-      case GET -> stream(step, own);
+      case GET -> scheduleCallStream(step, own);
       case GET_MANY -> {
-        long spread = own.nextBoolean() ? 1_000_000L : 2_000_000L * shape.medianMillis;
+        long spread = own.nextBoolean() ? 1_000_000L : 2_000_000L * shape.medianLoadMillis;
         for (int i = 0; i < 2 + step.amount() / 30; i++) {
           read(own.nextLong(spread), arrival(step, i, own.nextInt(shape.processes), key, own), own);
         }
       }
-      case CHANGE -> transactions(step, own);
+      case CHANGE -> startTransactions(step, own);
       case LOOKUP -> {
         for (int each = 0; each < shape.keys; each++) {
           callOnce(
@@ -233,10 +233,10 @@ final class TrafficWorld extends FleetWorld {
         }
       }
       case SAVE -> {
-        if (shape.updates && (shape.ordinaryTraffic || own.nextInt(4) > 0)) {
+        if (shape.hasUpdates && (shape.ordinaryTraffic || own.nextInt(4) > 0)) {
           updates.begin(step, own);
         } else {
-          writer.begin(TrafficShape.key((int) step.amount()), own);
+          writer.startSaves(TrafficShape.key((int) step.amount()), own);
         }
       }
       case PUT -> write(TrafficShape.key(key), "put" + step.number());
@@ -249,7 +249,7 @@ final class TrafficWorld extends FleetWorld {
     return shape.arrival(own, "call" + step.number() + "." + index, process, key);
   }
 
-  private void stream(Step step, SplittableRandom own) {
+  private void scheduleCallStream(Step step, SplittableRandom own) {
     double perSecond = 2 + (double) step.amount() / 30;
     int index = 0;
     for (long at = 0; at < step.spanMicros() * 1_000; index++) {
@@ -259,8 +259,8 @@ final class TrafficWorld extends FleetWorld {
   }
 
   private void read(long delayNanos, Arrival arrival, SplittableRandom own) {
-    if (shape.updates && own.nextInt(3) < shape.transactionalThirds) {
-      scheduleTransaction(delayNanos, updates.reader(own), List.of(arrival));
+    if (shape.hasUpdates && own.nextInt(3) < shape.transactionalThirds) {
+      scheduleTransaction(delayNanos, updates.readerBehavior(own), List.of(arrival));
     } else {
       scheduleCall(delayNanos, arrival);
     }
@@ -268,7 +268,7 @@ final class TrafficWorld extends FleetWorld {
 
   void scheduleTransaction(long delayNanos, Behavior behavior, List<Arrival> reads) {
     int process = reads.get(0).process();
-    scheduleCalls(delayNanos, process, () -> app(process).transaction(behavior, reads));
+    scheduleCalls(delayNanos, process, () -> app(process).runTransaction(behavior, reads));
   }
 
   void scheduleCall(long delayNanos, Arrival arrival) {
@@ -287,7 +287,7 @@ final class TrafficWorld extends FleetWorld {
   }
 
   /** Clears the cache, and starts transactions that each read all keys in a random order. */
-  private void transactions(Step step, SplittableRandom own) {
+  private void startTransactions(Step step, SplittableRandom own) {
     clear();
     for (int i = 0; i < 2 + step.amount() % 4; i++) {
       int process = own.nextInt(shape.processes);
@@ -299,7 +299,7 @@ final class TrafficWorld extends FleetWorld {
       long rest = own.nextLong(own.nextBoolean() ? 50_000_000L : 5_000_000_000L);
       boolean commits = own.nextInt(5) > 0;
       Behavior behavior =
-          new Behavior(Change.NONE, shape.updates, shape.defersPuts, 0, rest, commits);
+          new Behavior(Change.NONE, shape.hasUpdates, shape.defersPuts, 0, rest, commits);
       scheduleTransaction(own.nextLong(100_000_000L), behavior, arrivals);
     }
   }
@@ -373,15 +373,15 @@ final class TrafficWorld extends FleetWorld {
     switch (step.kind()) {
       case DATABASE_STALL -> source.stall(nanos);
       case DATABASE_DOWN -> source.downUntil = scheduler.now() + nanos;
-      default -> network.stall(nanos);
+      default -> network.stallRequests(nanos);
     }
   }
 
   @Override
   void beforeCommand(RedisRequest request) {
     if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
-      receipts(RedisText.text(request.keys().get(0))).before();
-    } else if (REMOVALS.contains(RedisText.name(request)) && !server().isReadOnly()) {
+      receipts(RedisText.text(request.keys().get(0))).beforeLeaseRequest();
+    } else if (REMOVAL_SCRIPTS.contains(RedisText.name(request)) && !server().isReadOnly()) {
       beforeRemoval(request);
     }
   }
@@ -390,15 +390,15 @@ final class TrafficWorld extends FleetWorld {
   void afterCommand(RedisRequest request, @Nullable Object reply) {
     TrafficApp app = apps.get(request.client());
     if (RedisText.name(request).equals("PERMITS")) {
-      shortages.after(request, reply, scheduler.now());
+      shortages.afterPermitRequest(request, reply, scheduler.now());
     } else if (app != null && !request.keys().isEmpty()) {
       String key = RedisText.text(request.keys().get(0));
-      hedges
+      hedgeRules
           .computeIfAbsent(
               key, any -> new HedgeRules(this, process -> mayTakeOverEarly(process, key)))
           .after(request, reply);
       if (!shape.hasTenants) {
-        receipts(key).after(request, reply);
+        receipts(key).afterRequest(request, reply);
       }
       if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
         app.lastLeaseRequests.put(key, scheduler.now());
@@ -455,13 +455,13 @@ final class TrafficWorld extends FleetWorld {
     if (hasSaves(kind) && !shape.ordinaryTraffic) {
       new HerdChecks(this).run();
     }
-    if (shape.updates && !shape.ordinaryTraffic) {
+    if (shape.hasUpdates && !shape.ordinaryTraffic) {
       new DoubtChecks(this).run();
     }
     pause(Duration.ofSeconds(1));
     for (String key : history.keys()) {
-      TrafficHistory.KeyHistory ofKey = history.of(key);
-      if (shape.updates) {
+      TrafficHistory.KeyHistory ofKey = history.forKey(key);
+      if (shape.hasUpdates) {
         new UpdateRules(this, key).check();
         new SharingRules(this, ofKey).checkAnswers();
       } else {

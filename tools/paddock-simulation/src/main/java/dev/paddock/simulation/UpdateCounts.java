@@ -60,7 +60,7 @@ final class UpdateCounts {
     return counts.isEmpty();
   }
 
-  Count after(Change change) {
+  Count totalFor(Change change) {
     return counts.entrySet().stream()
         .filter(each -> each.getKey().change == change)
         .map(Map.Entry::getValue)

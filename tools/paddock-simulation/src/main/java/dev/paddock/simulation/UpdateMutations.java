@@ -68,7 +68,7 @@ final class UpdateMutations {
             "no-second-eviction",
             "the old row stays if it keeps an evicting transaction's value out",
             UNCOMMITTED_LOAD_FILE,
-            "completedFuture(keptOut && evicted)",
+            "completedFuture(keptOut && evictedByTransaction)",
             "completedFuture(false)"),
         of(
             "no-eviction-after-delete",
@@ -86,7 +86,7 @@ final class UpdateMutations {
             "rollback-keeps-value",
             "an evicting transaction's row stays cached after its rollback",
             UNCOMMITTED_LOAD_FILE,
-            "evictsAtRollback.set(evicted || ",
+            "evictsAtRollback.set(evictedByTransaction || ",
             "evictsAtRollback.set("),
         of(
             "rollback-keeps-last-value",

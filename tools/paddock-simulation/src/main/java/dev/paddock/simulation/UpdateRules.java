@@ -37,7 +37,7 @@ final class UpdateRules {
   UpdateRules(TrafficWorld world, String key) {
     this.world = world;
     this.history = world.history;
-    this.key = history.of(key);
+    this.key = history.forKey(key);
     this.doubtTracker = world.receipts(key).doubtTracker;
   }
 
@@ -104,14 +104,14 @@ final class UpdateRules {
   private boolean mustBeReplacedBy(TrafficCall other, TrafficCall own) {
     return other.transaction != own.transaction
         && other.releasedAt < own.releasedAt - TOLERANCE_NANOS
-        && (isKnownWriter(own) || hasOvertaken(own, other));
+        && (isKnownWriter(own) || loadedInDoubtAfter(own, other));
   }
 
   /**
    * Returns whether the transaction loaded a key {@linkplain DoubtTracker in doubt} after the other
    * load had begun.
    */
-  private boolean hasOvertaken(TrafficCall own, TrafficCall other) {
+  private boolean loadedInDoubtAfter(TrafficCall own, TrafficCall other) {
     return isInDoubt(own, own.missedAt)
         && other.loadStart < own.missedAt - TOLERANCE_NANOS
         && !key.isRevoked(own.missedAt, own.releasedAt + TOLERANCE_NANOS);
@@ -132,7 +132,7 @@ final class UpdateRules {
   }
 
   private void checkCachedAfterTransaction(TrafficCall own) {
-    TrafficCall cached = history.loadOf(own.cachedAfterEnd);
+    TrafficCall cached = history.loadOf(own.cachedAfterTransaction);
     if (cached == null) {
       return;
     }

@@ -30,7 +30,7 @@ final class Updates {
   }
 
   /** Generates a read-write transaction that only reads. */
-  Behavior reader(SplittableRandom random) {
+  Behavior readerBehavior(SplittableRandom random) {
     return behavior(Change.NONE, random.nextInt(world.shape.ordinaryTraffic ? 20 : 5) > 0, random);
   }
 

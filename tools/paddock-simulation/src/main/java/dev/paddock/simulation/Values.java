@@ -40,7 +40,7 @@ final class Values {
   private final boolean hasAbsentRows;
   private final Duration adoptedTtl;
   private final Map<String, Expected> expected = new HashMap<>();
-  private final Map<String, Long> latestStarts = new HashMap<>();
+  private final Map<String, Long> maxLoadStartMillis = new HashMap<>();
   private int sequence;
 
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
@@ -53,7 +53,7 @@ final class Values {
     adoptedTtl = choices.zeroOrMillis(100, 4_000);
   }
 
-  boolean isAbsent(long version) {
+  boolean isRowAbsent(long version) {
     return hasAbsentRows && version % 3 == 0;
   }
 
@@ -92,7 +92,7 @@ final class Values {
 
   @Nullable String newPutValue(
       long version, CacheConfiguration<?, ?> config, CallOptions<?, ?> options) {
-    if (isAbsent(version)) {
+    if (isRowAbsent(version)) {
       return null;
     }
     String value = "v" + version + "#" + ++sequence;
@@ -116,7 +116,7 @@ final class Values {
       choices.recordUse("LoadContext.tags");
       context.tags(CacheSettings.TAG);
     }
-    if (isAbsent(version)) {
+    if (isRowAbsent(version)) {
       if (choices.shouldUse("LoadContext.markAbsent")) {
         context.markAbsent();
         return "v0#ignored";
@@ -129,7 +129,7 @@ final class Values {
         && choices.shouldUse("LoadContext.notModified")) {
       // Accept any TTL from now on, because this load stores the same value again with its own TTL.
       expected.put(stale, new Expected(true, 1, Long.MAX_VALUE));
-      latestStarts.remove(stale);
+      maxLoadStartMillis.remove(stale);
       context.notModified();
       return null;
     }
@@ -165,7 +165,7 @@ final class Values {
    */
   @Nullable String expectStartBy(long serverMillis, @Nullable String value) {
     if (value != null && settings.tagged) {
-      latestStarts.put(value, serverMillis + DRIFT_MILLIS);
+      maxLoadStartMillis.put(value, serverMillis + DRIFT_MILLIS);
     }
     return value;
   }
@@ -190,7 +190,7 @@ final class Values {
             : new Expected(storable, jittered + window.toMillis(), fresh + window.toMillis()));
   }
 
-  void check(RedisRequest request) {
+  void checkStoreRequest(RedisRequest request) {
     String name = RedisText.name(request);
     if (!name.equals("PUT") && !name.endsWith("FILL")) {
       return;
@@ -212,7 +212,7 @@ final class Values {
       world.reportViolation(Invariant.I15, name + " of " + value + " without its tag");
     } else if (settings.tagged
         && Long.parseLong(stored.substring(32, 48))
-            > latestStarts.getOrDefault(value, Long.MAX_VALUE)) {
+            > maxLoadStartMillis.getOrDefault(value, Long.MAX_VALUE)) {
       world.reportViolation(
           Invariant.I15, name + " of " + value + " with a load start that is too late");
     }

@@ -15,15 +15,15 @@ final class VersionOracle {
   private long version = 1;
   private long minVersion;
   private long rollbacks;
-  private long tick;
+  private long logicalClock;
   // The logical end time of each put, or Long.MAX_VALUE while it may still take effect.
-  private final Map<WriteStart, Long> puts = new HashMap<>();
+  private final Map<WriteStart, Long> putEndTimes = new HashMap<>();
 
   long version() {
     return version;
   }
 
-  long change() {
+  long incrementVersion() {
     return ++version;
   }
 
@@ -32,27 +32,27 @@ final class VersionOracle {
     return minVersion;
   }
 
-  long rollbacks() {
+  long redisRollbacks() {
     return rollbacks;
   }
 
   /** The state at the start of an invalidation or put. */
   record WriteStart(long version, long rollbacks, long tick) {}
 
-  WriteStart begin() {
-    return new WriteStart(version, rollbacks, ++tick);
+  WriteStart beginWrite() {
+    return new WriteStart(version, rollbacks, ++logicalClock);
   }
 
   /** Records the start of a put, which may take effect at any time until it ends. */
   WriteStart beginPut() {
-    WriteStart begun = begin();
-    puts.put(begun, Long.MAX_VALUE);
+    WriteStart begun = beginWrite();
+    putEndTimes.put(begun, Long.MAX_VALUE);
     return begun;
   }
 
   /** Records that a put can no longer take effect, even if its outcome is unknown. */
   void endPut(WriteStart begun) {
-    puts.put(begun, ++tick);
+    putEndTimes.put(begun, ++logicalClock);
   }
 
   /** Records that a write has succeeded, and that every process must now see it. */
@@ -65,11 +65,11 @@ final class VersionOracle {
    * own version, unless a concurrent put of an older version may land later.
    */
   long endWriteAndGetMinVersion(WriteStart begun) {
-    if (puts.containsKey(begun)) {
-      puts.put(begun, ++tick);
+    if (putEndTimes.containsKey(begun)) {
+      putEndTimes.put(begun, ++logicalClock);
     }
     long[] certain = {begun.version()};
-    puts.forEach(
+    putEndTimes.forEach(
         (put, ended) -> {
           if (ended > begun.tick()) {
             certain[0] = Math.min(certain[0], put.version());

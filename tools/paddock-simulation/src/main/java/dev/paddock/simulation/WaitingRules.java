@@ -17,7 +17,7 @@ import java.util.Map;
  * show which load a caller waits for, so each check accepts any load that was running.
  */
 final class WaitingRules {
-  private static final long BRIEF_COMMIT_WAIT = 20_000_000L;
+  private static final long MAX_COMMIT_WAIT_NANOS = 20_000_000L;
 
   private final TrafficWorld world;
   private final TrafficHistory history;
@@ -140,7 +140,7 @@ final class WaitingRules {
 
   /** Returns whether the load may become overdue, so that a waiter starts a second one. */
   private boolean mayBeHedged(TrafficCall load) {
-    return world.shape.transactions || load.loadNanos() >= SECOND - TOLERANCE_NANOS;
+    return world.shape.hasTransactions || load.loadNanos() >= SECOND - TOLERANCE_NANOS;
   }
 
   /**
@@ -174,7 +174,7 @@ final class WaitingRules {
 
   /** Returns the longest that a load starting at this time can run before it counts as overdue. */
   private static long maxHedgeDelay(TrafficWorld world, long time) {
-    long longest = world.shape.medianMillis * 1_000_000L;
+    long longest = world.shape.medianLoadMillis * 1_000_000L;
     for (TrafficCall load : world.history.calls) {
       longest = load.loadEnd <= time ? Math.max(longest, load.loadNanos()) : longest;
     }
@@ -364,8 +364,8 @@ final class WaitingRules {
   static void checkCommitWaits(TrafficWorld world) {
     for (TrafficCall call : world.history.calls) {
       if (call.hasDeferredPuts && world.waitsOnlyForLoads(call)) {
-        long waited = commitWait(world, call);
-        if (waited > BRIEF_COMMIT_WAIT) {
+        long waited = commitWaitNanos(world, call);
+        if (waited > MAX_COMMIT_WAIT_NANOS) {
           world.reportViolation(Invariant.I26, call + " waited for a commit for " + millis(waited));
         }
       }
@@ -373,11 +373,11 @@ final class WaitingRules {
   }
 
   /** Returns how long a call kept waiting for commits after all the loads had ended. */
-  private static long commitWait(TrafficWorld world, TrafficCall call) {
+  private static long commitWaitNanos(TrafficWorld world, TrafficCall call) {
     long loaded =
         world
             .history
-            .of(call.arrival.key())
+            .forKey(call.arrival.key())
             .otherLoads(call, call.missedAt, call.waitEnd() - TOLERANCE_NANOS)
             .mapToLong(load -> load.loadEnd)
             .reduce(call.missedAt, Math::max);

@@ -40,7 +40,7 @@ abstract class World {
   private final InMemoryRedis.@Nullable Saved[] snapshots;
   private final boolean clocksDrift;
   private @Nullable Violation violation;
-  private int sequence;
+  private int connectionCount;
 
   World(
       long seed,
@@ -72,7 +72,8 @@ abstract class World {
     server.setInterceptor(
         request -> {
           RequestFate fate =
-              network.fate(slot(request.client()), index, request, () -> isRepeatable(request));
+              network.decideFate(
+                  processOf(request.client()), index, request, () -> isRepeatable(request));
           return fate.repeatedAfter() == null || mayArriveTwice(request)
               ? fate
               : withoutDuplicate(fate);
@@ -89,7 +90,7 @@ abstract class World {
     return clocksDrift ? CLOCK_RATES[random.nextInt(CLOCK_RATES.length)] : 1;
   }
 
-  static int slot(String client) {
+  static int processOf(String client) {
     return client.charAt(0) - 'A';
   }
 
@@ -132,14 +133,14 @@ abstract class World {
 
   /** Returns a unique connection name, whose first letter identifies the process. */
   String connectionName(int process) {
-    return (char) ('A' + process) + "" + ++sequence;
+    return (char) ('A' + process) + "" + ++connectionCount;
   }
 
   /**
    * Describes the generated inputs. The world must not be run afterwards, because this method
    * consumes random numbers.
    */
-  String inputs() {
+  String describeInputs() {
     return plan.steps().stream().map(step -> step.atMicros() + " " + step).toList()
         + " "
         + random.nextLong();
@@ -155,18 +156,18 @@ abstract class World {
     long last = 0;
     for (Step step : plan.steps()) {
       if (!Plan.isContinuous(step.kind())) {
-        scheduler.after(step.atMicros() * 1_000, () -> begin(step));
+        scheduler.after(step.atMicros() * 1_000, () -> runStep(step));
       }
       if (step.kind() == Kind.ROLLED_BACK) {
         long before = Math.max(0, step.atMicros() - step.spanMicros());
-        scheduler.after(before * 1_000, () -> save(step.target()));
+        scheduler.after(before * 1_000, () -> takeSnapshot(step.target()));
       }
       last = Math.max(last, step.atMicros() * 1_000);
     }
     long end = base + last + Duration.ofMillis(500).toNanos();
     scheduler.runUntil(this::hasViolation, end);
     if (violation == null) {
-      heal();
+      endFaults();
       scheduler.runUntil(this::hasViolation, network.lastArrivalNanos());
     }
     if (violation == null) {
@@ -201,7 +202,7 @@ abstract class World {
     }
   }
 
-  private void heal() {
+  private void endFaults() {
     trace.add("world", () -> "faults end here");
     network.setFaultFree(true);
     for (int i = 0; i < servers.size(); i++) {
@@ -209,7 +210,7 @@ abstract class World {
       servers.get(i).setOutOfMemory(false);
       network.adjustOutageCount(i, -1_000);
       for (int process = 0; process < processCount; process++) {
-        network.partition(process, i, true, true, -1_000);
+        network.adjustPartitionCount(process, i, true, true, -1_000);
       }
     }
     for (int process = 0; process < processCount; process++) {
@@ -217,17 +218,17 @@ abstract class World {
     }
   }
 
-  private void save(int server) {
+  private void takeSnapshot(int server) {
     snapshots[server] = servers.get(server).save();
     trace.add("server" + server, () -> "takes a snapshot for a later rollback");
   }
 
-  private void count(Step step) {
+  private void recordFault(Step step) {
     faultCounts.merge(step.kind(), 1L, Long::sum);
     trace.add("FAULT", step::toString);
   }
 
-  private void begin(Step step) {
+  private void runStep(Step step) {
     if (!step.kind().isFault()) {
       runOperation(step);
       return;
@@ -235,7 +236,7 @@ abstract class World {
     if (!mayInjectFault(step)) {
       return;
     }
-    count(step);
+    recordFault(step);
     int who = step.target();
     long nanos = step.spanMicros() * 1_000;
     switch (step.kind()) {
@@ -243,18 +244,19 @@ abstract class World {
       case ONE_WAY -> partition(step, step.amount() % 2 == 0, step.amount() % 2 == 1, nanos);
       case FREEZE -> {
         Machine machine = machine(who);
-        machine.freezeAt(
+        machine.freezeAfterTasks(
             (int) step.amount() % 12, nanos, why -> trace.add("process" + who, machine, () -> why));
       }
       case SLOW_LINK -> {
-        network.delay(who, (int) step.amount(), nanos);
+        network.setLinkDelay(who, (int) step.amount(), nanos);
         scheduler.after(
-            Duration.ofSeconds(1).toNanos(), () -> network.delay(who, (int) step.amount(), 0));
+            Duration.ofSeconds(1).toNanos(),
+            () -> network.setLinkDelay(who, (int) step.amount(), 0));
       }
       case KILL -> kill(who);
       case WALL_STEP -> {
         long millis = (step.amount() - 500) * 10;
-        machine(who).stepWall(millis);
+        machine(who).shiftWallClock(millis);
         trace.add("process" + who, () -> "its wall clock jumps by " + millis + " ms");
       }
       case SERVER_STEP -> {
@@ -311,8 +313,9 @@ abstract class World {
       if (servers.size() == 1
           || step.amount() / 2 % (servers.size() + 1) >= servers.size()
           || step.amount() / 2 % (servers.size() + 1) == server) {
-        network.partition(step.target(), server, to, from, 1);
-        scheduler.after(nanos, () -> network.partition(step.target(), server, to, from, -1));
+        network.adjustPartitionCount(step.target(), server, to, from, 1);
+        scheduler.after(
+            nanos, () -> network.adjustPartitionCount(step.target(), server, to, from, -1));
       }
     }
   }
@@ -327,12 +330,12 @@ abstract class World {
   /** The environment of a simulated server, whose wall clock may drift. */
   private final class ServerEnvironment implements Environment {
     private final double rate;
-    private final SplittableRandom own;
+    private final SplittableRandom serverRandom;
     private final Executor executor = task -> scheduler.after(0, task);
 
-    ServerEnvironment(double rate, SplittableRandom own) {
+    ServerEnvironment(double rate, SplittableRandom serverRandom) {
       this.rate = rate;
-      this.own = own;
+      this.serverRandom = serverRandom;
     }
 
     @Override
@@ -357,7 +360,7 @@ abstract class World {
 
     @Override
     public long randomLong() {
-      return own.nextLong();
+      return serverRandom.nextLong();
     }
 
     @Override
@@ -388,11 +391,13 @@ abstract class World {
           "server" + server,
           () ->
               "executes "
-                  + RedisText.request(request)
+                  + RedisText.formatRequest(request)
                   + " of "
                   + request.client()
                   + ": "
-                  + (error == null ? RedisText.reply(reply) : String.valueOf(error.getMessage())));
+                  + (error == null
+                      ? RedisText.formatReply(reply)
+                      : String.valueOf(error.getMessage())));
       check(request, reply, error);
     }
 

@@ -95,7 +95,7 @@ enum WorldType {
 
   /** Hashes a seed's plan and options. The hash depends on the generator, but not on the engine. */
   String fingerprint(long seed) {
-    return "%08x".formatted(create(seed, plan -> plan, false).inputs().hashCode());
+    return "%08x".formatted(create(seed, plan -> plan, false).describeInputs().hashCode());
   }
 
   static List<String> names() {

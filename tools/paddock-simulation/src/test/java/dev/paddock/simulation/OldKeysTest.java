@@ -32,7 +32,7 @@ final class OldKeysTest {
           .ordinaryTraffic) {
         TrafficWorld run = (TrafficWorld) Simulator.run(WorldType.DELETES, seed, null, false);
         assertThat(run.violation()).as("seed %s", seed).isNull();
-        report.add(run, run.control());
+        report.add(run, run.runControl());
       }
     }
   }
@@ -40,17 +40,17 @@ final class OldKeysTest {
   @ParameterizedTest
   @EnumSource
   void plainDeletes_inAnyPattern_leaveNoMoreOldKeysThanPlainCaching(Pattern pattern) {
-    Count paddock = report.oldKeys.after(pattern);
-    Count control = report.oldKeysOfControl.after(pattern);
+    Count paddock = report.oldKeys.totalFor(pattern);
+    Count control = report.oldKeysOfControl.totalFor(pattern);
 
     assertThat(paddock.rounds()).isGreaterThan(50).isEqualTo(control.rounds());
-    assertThat(paddock.old()).isLessThanOrEqualTo(control.old());
+    assertThat(paddock.oldKeys()).isLessThanOrEqualTo(control.oldKeys());
   }
 
   @Test
   void burstsAndDeletesBeforeACommit_leaveAtMostHalfAsManyOldKeys() {
-    long paddock = report.oldKeys.after(TWICE, BURST, BEFORE_COMMIT).old();
-    long control = report.oldKeysOfControl.after(TWICE, BURST, BEFORE_COMMIT).old();
+    long paddock = report.oldKeys.totalFor(TWICE, BURST, BEFORE_COMMIT).oldKeys();
+    long control = report.oldKeysOfControl.totalFor(TWICE, BURST, BEFORE_COMMIT).oldKeys();
 
     assertThat(2 * paddock).isLessThanOrEqualTo(control);
   }
@@ -58,8 +58,8 @@ final class OldKeysTest {
   /** If nobody misses after the last change, neither side runs a load that could see it. */
   @Test
   void burstsAndDeletesBeforeACommit_followedByAMiss_leaveAtMostAFifthAsManyOldKeys() {
-    long paddock = report.oldKeys.after(TWICE, BURST, BEFORE_COMMIT).despiteMiss();
-    long control = report.oldKeysOfControl.after(TWICE, BURST, BEFORE_COMMIT).despiteMiss();
+    long paddock = report.oldKeys.totalFor(TWICE, BURST, BEFORE_COMMIT).oldDespiteMiss();
+    long control = report.oldKeysOfControl.totalFor(TWICE, BURST, BEFORE_COMMIT).oldDespiteMiss();
 
     assertThat(control).isGreaterThanOrEqualTo(5);
     assertThat(5 * paddock).isLessThanOrEqualTo(control);
@@ -67,12 +67,14 @@ final class OldKeysTest {
 
   @Test
   void report_asTextAndJson_hasTheCounts() {
-    Count bursts = report.oldKeysOfControl.after(BURST);
+    Count bursts = report.oldKeysOfControl.totalFor(BURST);
 
     assertThat(report.lines())
         .anyMatch(
-            line -> line.matches(" +" + bursts.rounds() + " +\\d+ +" + bursts.old() + " .*row"));
+            line ->
+                line.matches(" +" + bursts.rounds() + " +\\d+ +" + bursts.oldKeys() + " .*row"));
     assertThat(report.json())
-        .contains("\"oldKeys\":{\"single\":{\"rounds\":" + report.oldKeys.after(SINGLE).rounds());
+        .contains(
+            "\"oldKeys\":{\"single\":{\"rounds\":" + report.oldKeys.totalFor(SINGLE).rounds());
   }
 }

@@ -69,7 +69,7 @@ final class OptionCoverageTest {
     for (int seed = 1; seed <= RUNS; seed++) {
       CacheWorld world = (CacheWorld) Simulator.run(WorldType.MIXED, seed, null, false);
       assertThat(world.violation()).as("seed %s", seed).isNull();
-      used.addAll(world.choices.used());
+      used.addAll(world.choices.usedMethods());
       configurations.add(world.config());
     }
   }

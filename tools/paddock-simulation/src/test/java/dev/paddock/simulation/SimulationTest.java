@@ -42,7 +42,7 @@ final class SimulationTest {
         Runtime.getRuntime().availableProcessors(),
         () -> System.nanoTime() - end > 0);
     for (FailedRun each : simulator.failures()) {
-      assertThat(each.violation()).as(each.command()).isNull();
+      assertThat(each.violation()).as(each.replayCommand()).isNull();
     }
     assertThat(simulator.runCount()).isPositive();
   }
@@ -167,12 +167,12 @@ final class SimulationTest {
     World world = Simulator.run(WorldType.REDLOCK, 1, null, false);
 
     assertThat(world.servers)
-        .filteredOn(server -> server.state(LeaseServers.COUNTERS) != null)
+        .filteredOn(server -> server.state(LeaseServers.TOKEN_COUNTERS_KEY) != null)
         .hasSize(3)
         .allSatisfy(
             server ->
-                assertThat(requireNonNull(server.state(LeaseServers.COUNTERS)).fields())
-                    .containsOnlyKeys(LeaseServers.BUCKETS));
+                assertThat(requireNonNull(server.state(LeaseServers.TOKEN_COUNTERS_KEY)).fields())
+                    .containsOnlyKeys(LeaseServers.SIMULATED_COUNTERS));
   }
 
   /** Worlds in which nothing goes wrong, or nobody gets anything, would show nothing. */
@@ -215,7 +215,7 @@ final class SimulationTest {
     int grants = 0;
     for (long seed = 1; seed <= 50; seed++) {
       LeaseWorld world = (LeaseWorld) Simulator.run(WorldType.REDLOCK, seed, null, false);
-      grants += world.grants();
+      grants += world.grantCount();
     }
     assertThat(grants).isGreaterThan(50 * 5);
   }

@@ -30,7 +30,7 @@ final class UpdateCountsTest {
           .ordinaryTraffic) {
         TrafficWorld run = (TrafficWorld) Simulator.run(WorldType.UPDATES, seed, null, false);
         assertThat(run.violation()).as("seed %s", seed).isNull();
-        report.add(run, run.control());
+        report.add(run, run.runControl());
       }
     }
   }
@@ -38,8 +38,8 @@ final class UpdateCountsTest {
   @ParameterizedTest
   @EnumSource(names = {"EVICTS", "DELETES"})
   void transactions_thatReadTheirChangeBack_areNoLessFreshThanWithPlainCaching(Change change) {
-    Count paddock = report.updates.after(change);
-    Count control = report.updatesOfControl.after(change);
+    Count paddock = report.updates.totalFor(change);
+    Count control = report.updatesOfControl.totalFor(change);
 
     assertThat(paddock.rounds()).isGreaterThan(50).isEqualTo(control.rounds());
     assertThat(control.oldReads()).isPositive();
@@ -49,7 +49,7 @@ final class UpdateCountsTest {
 
   @Test
   void report_asTextAndJson_hasARowForEachKindOfTransaction() {
-    long rounds = report.updates.after(EVICTS).plus(report.updates.after(DELETES)).rounds();
+    long rounds = report.updates.totalFor(EVICTS).plus(report.updates.totalFor(DELETES)).rounds();
 
     assertThat(report.lines().stream().filter(line -> line.contains(", puts ")))
         .hasSize(8)

@@ -14,9 +14,9 @@ final class VersionOracleTest {
 
   @Test
   void floor_invalidateReturned_isItsVersion() {
-    oracle.change();
-    VersionOracle.WriteStart begun = oracle.begin();
-    oracle.change();
+    oracle.incrementVersion();
+    VersionOracle.WriteStart begun = oracle.beginWrite();
+    oracle.incrementVersion();
     assertThat(oracle.minVersion()).isZero();
     oracle.onWriteSucceeded(begun);
     assertThat(oracle.minVersion()).isEqualTo(2);
@@ -25,19 +25,19 @@ final class VersionOracleTest {
   @Test
   void floor_putUnderWay_isNoHigherThanWhatItBrings() {
     VersionOracle.WriteStart put = oracle.beginPut();
-    oracle.change();
-    oracle.onWriteSucceeded(oracle.begin());
+    oracle.incrementVersion();
+    oracle.onWriteSucceeded(oracle.beginWrite());
     assertThat(oracle.minVersion()).isEqualTo(1);
     oracle.onWriteSucceeded(put);
-    oracle.onWriteSucceeded(oracle.begin());
+    oracle.onWriteSucceeded(oracle.beginWrite());
     assertThat(oracle.minVersion()).isEqualTo(2);
   }
 
   @Test
   void floor_putsAtTheSameTime_isThatOfTheOlder() {
-    oracle.change();
+    oracle.incrementVersion();
     VersionOracle.WriteStart older = oracle.beginPut();
-    oracle.change();
+    oracle.incrementVersion();
     VersionOracle.WriteStart newer = oracle.beginPut();
     oracle.onWriteSucceeded(older);
     oracle.onWriteSucceeded(newer);
@@ -46,12 +46,12 @@ final class VersionOracleTest {
 
   @Test
   void floor_serverSetBack_beginsAnewWithWhatBeganAfterIt() {
-    oracle.change();
-    VersionOracle.WriteStart before = oracle.begin();
+    oracle.incrementVersion();
+    VersionOracle.WriteStart before = oracle.beginWrite();
     oracle.onRollback();
     oracle.onWriteSucceeded(before);
     assertThat(oracle.minVersion()).isZero();
-    oracle.onWriteSucceeded(oracle.begin());
+    oracle.onWriteSucceeded(oracle.beginWrite());
     assertThat(oracle.minVersion()).isEqualTo(2);
   }
 }

@@ -24,15 +24,15 @@ public final class ListenerBeans<L> {
   private static final int MAX_EARLY_EVENTS = 10_000;
 
   private final ObjectProvider<L> provider;
-  private final boolean anyDefined;
-  private final Queue<Consumer<List<L>>> pending = new ArrayDeque<>();
-  private final AtomicInteger earlyEvents = new AtomicInteger();
+  private final boolean hasListenerBeans;
+  private final Queue<Consumer<List<L>>> pendingActions = new ArrayDeque<>();
+  private final AtomicInteger earlyEventCount = new AtomicInteger();
   private final AtomicBoolean failureLogged = new AtomicBoolean();
   private volatile @Nullable List<L> listeners;
 
   public ListenerBeans(ListableBeanFactory beans, Class<L> type) {
     this.provider = beans.getBeanProvider(type);
-    this.anyDefined =
+    this.hasListenerBeans =
         BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length > 0;
   }
 
@@ -45,7 +45,7 @@ public final class ListenerBeans<L> {
     if (known != null) {
       return known;
     }
-    return anyDefined ? List.of(relay) : List.of();
+    return hasListenerBeans ? List.of(relay) : List.of();
   }
 
   /** Passes an event to each listener. Until they exist, it buffers the first 10,000 events. */
@@ -53,7 +53,7 @@ public final class ListenerBeans<L> {
     List<L> known = listeners;
     if (known != null) {
       deliver(event, known);
-    } else if (earlyEvents.incrementAndGet() <= MAX_EARLY_EVENTS) {
+    } else if (earlyEventCount.incrementAndGet() <= MAX_EARLY_EVENTS) {
       whenStarted(all -> deliver(event, all));
     }
   }
@@ -75,10 +75,10 @@ public final class ListenerBeans<L> {
   /** Runs an action once the listener beans exist, after any events that were buffered earlier. */
   public void whenStarted(Consumer<List<L>> action) {
     List<L> known;
-    synchronized (pending) {
+    synchronized (pendingActions) {
       known = listeners;
       if (known == null) {
-        pending.add(action);
+        pendingActions.add(action);
         return;
       }
     }
@@ -89,8 +89,8 @@ public final class ListenerBeans<L> {
     List<L> found = provider.orderedStream().toList();
     while (true) {
       Consumer<List<L>> next;
-      synchronized (pending) {
-        next = pending.poll();
+      synchronized (pendingActions) {
+        next = pendingActions.poll();
         if (next == null) {
           listeners = found;
           return;

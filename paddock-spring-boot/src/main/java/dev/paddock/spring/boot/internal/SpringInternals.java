@@ -130,7 +130,7 @@ public final class SpringInternals {
     return HAS_BACKGROUND_WRITES
         && isDefaultWriter(writer)
         && Boolean.TRUE.equals(
-            read(
+            readField(
                 writer,
                 "asynchronousWrites",
                 Boolean.class,
@@ -140,7 +140,7 @@ public final class SpringInternals {
   /** Returns whether a default writer may lock its cache while it loads a value. */
   public static boolean mayLock(RedisCacheWriter writer) {
     return !Duration.ZERO.equals(
-        read(
+        readField(
             writer,
             "sleepTime",
             Duration.class,
@@ -150,7 +150,7 @@ public final class SpringInternals {
   public static CacheStatisticsCollector statistics(RedisCacheWriter writer) {
     CacheStatisticsCollector own =
         isDefaultWriter(writer)
-            ? read(
+            ? readField(
                 writer,
                 "statistics",
                 CacheStatisticsCollector.class,
@@ -167,7 +167,7 @@ public final class SpringInternals {
     }
     Integer size =
         clearsByScan(writer)
-            ? read(
+            ? readField(
                 requireNonNull(strategy),
                 "batchSize",
                 Integer.class,
@@ -182,7 +182,7 @@ public final class SpringInternals {
 
   private static @Nullable BatchStrategy batchStrategy(RedisCacheWriter writer) {
     return isDefaultWriter(writer)
-        ? read(
+        ? readField(
             writer,
             "batchStrategy",
             BatchStrategy.class,
@@ -191,7 +191,7 @@ public final class SpringInternals {
   }
 
   public static @Nullable RedisCacheWriter writerOf(RedisCacheManagerBuilder builder) {
-    return read(
+    return readField(
         builder,
         "cacheWriter",
         RedisCacheWriter.class,
@@ -210,7 +210,7 @@ public final class SpringInternals {
 
   /** Returns the settings that a Lettuce factory was created with, or null if it has none. */
   public static @Nullable RedisConfiguration configuration(RedisConnectionFactory lettuce) {
-    return read(
+    return readField(
         lettuce,
         "configuration",
         RedisConfiguration.class,
@@ -218,7 +218,7 @@ public final class SpringInternals {
   }
 
   public static @Nullable Object @Nullable [] parameters(SimpleKey key) {
-    return read(
+    return readField(
         key,
         "params",
         Object[].class,
@@ -231,7 +231,7 @@ public final class SpringInternals {
     for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {
       if (type.getName().equals(JPA_FACTORY)) {
         Field field =
-            field(
+            findFieldOrWarn(
                 bean,
                 "entityManagerInitializer",
                 Consumer.class,
@@ -244,12 +244,13 @@ public final class SpringInternals {
     }
   }
 
-  private static <T> @Nullable T read(Object owner, String name, Class<T> type, String loss) {
-    Field field = field(owner, name, type, loss);
+  private static <T> @Nullable T readField(Object owner, String name, Class<T> type, String loss) {
+    Field field = findFieldOrWarn(owner, name, type, loss);
     return field == null ? null : type.cast(ReflectionUtils.getField(field, owner));
   }
 
-  private static @Nullable Field field(Object owner, String name, Class<?> type, String loss) {
+  private static @Nullable Field findFieldOrWarn(
+      Object owner, String name, Class<?> type, String loss) {
     for (Field field : ACCESSIBLE_FIELDS.get(owner.getClass())) {
       if (field.getName().equals(name) && ClassUtils.isAssignable(type, field.getType())) {
         return field;

@@ -19,20 +19,20 @@ public final class SpringMeters {
   private SpringMeters() {}
 
   public static void monitor(List<PaddockListener> listeners, Paddock paddock) {
-    for (PaddockListener listener : metrics(listeners)) {
+    for (PaddockListener listener : metricsListeners(listeners)) {
       ((PaddockMetrics) listener).monitor(paddock);
     }
   }
 
   public static void monitor(
       List<PaddockListener> listeners, String name, Supplier<OutboxState> state) {
-    for (PaddockListener listener : metrics(listeners)) {
+    for (PaddockListener listener : metricsListeners(listeners)) {
       OutboxMetrics.monitor((PaddockMetrics) listener, name, state);
     }
   }
 
   /** Finds the metrics listeners by class name, because their module is optional. */
-  private static List<PaddockListener> metrics(List<PaddockListener> listeners) {
+  private static List<PaddockListener> metricsListeners(List<PaddockListener> listeners) {
     return listeners.stream()
         .filter(each -> each.getClass().getName().equals(METRICS_CLASS_NAME))
         .toList();

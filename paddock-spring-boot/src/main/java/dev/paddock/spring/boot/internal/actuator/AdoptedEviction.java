@@ -31,14 +31,14 @@ import org.springframework.data.redis.cache.RedisCache;
  */
 record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
   WebEndpointResponse<Map<String, Object>> evict(String key) {
-    if (beans.getBean(ProtectionSwitch.class).renames().isRenamed(name)) {
+    if (beans.getBean(ProtectionSwitch.class).renames().appearsInRename(name)) {
       return badRequest("its manager renames this cache, and the endpoint cannot choose a tenant");
     }
     if (!hasAdoptedWriter()) {
       return badRequest("the key type of a coordinated cache or a cache-aside is unknown");
     }
     try {
-      List<Cache> caches = caches();
+      List<Cache> caches = findOrCreateCaches();
       if (caches.isEmpty()) {
         return badRequest("no CacheManager bean returns this cache");
       }
@@ -67,7 +67,7 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
-  private List<Cache> caches() {
+  private List<Cache> findOrCreateCaches() {
     List<CacheManager> onRedis =
         Beans.existing(beans, CacheManager.class).stream()
             .filter(manager -> !new CacheGraph(manager).writerFields().isEmpty())

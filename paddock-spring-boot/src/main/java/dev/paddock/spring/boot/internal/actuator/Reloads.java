@@ -21,7 +21,7 @@ final class Reloads {
   private static final int HISTORY_SIZE = 5;
   private static final int MIN_EXPIRIES = 3;
 
-  private record Id(String cache, String key) {}
+  private record KeyId(String cache, String key) {}
 
   /** The time between the ends of two loads, and whether the second load had waiters. */
   private record Reload(long intervalNanos, boolean hadWaiters) {}
@@ -55,7 +55,7 @@ final class Reloads {
    * The history of each key that has had a waiter. Updates are not atomic, which is harmless
    * because concurrent events for one key describe the same load.
    */
-  private final LruMap<Id, History> historyByKey = new LruMap<>(MAX_KEYS);
+  private final LruMap<KeyId, History> historyByKey = new LruMap<>(MAX_KEYS);
 
   Reloads(LongSupplier clock) {
     this.clock = clock;
@@ -71,7 +71,7 @@ final class Reloads {
   }
 
   private void recordLoadEnd(CacheEvent event, Duration took, boolean waited) {
-    Id id = new Id(event.cache(), event.key());
+    KeyId id = new KeyId(event.cache(), event.key());
     History known = historyByKey.get(id);
     long now = clock.getAsLong();
     if (known != null) {

@@ -59,7 +59,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
 
   @Override
   public void afterSingletonsInstantiated() {
-    CacheOptions.set("report-interval", interval, this::schedule);
+    CacheOptions.applyIfSet("report-interval", interval, this::schedule);
   }
 
   private void schedule(Duration every) {
@@ -67,10 +67,11 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
     if (millis < 1_000) {
       throw new IllegalArgumentException("it must be at least 1s; give a unit, as in 5m");
     }
-    var unused = timer.scheduleWithFixedDelay(this::write, millis, millis, TimeUnit.MILLISECONDS);
+    var unused =
+        timer.scheduleWithFixedDelay(this::logReport, millis, millis, TimeUnit.MILLISECONDS);
   }
 
-  private void write() {
+  private void logReport() {
     try {
       Map<String, CacheReport> all = reports.get();
       if (!all.isEmpty()) {

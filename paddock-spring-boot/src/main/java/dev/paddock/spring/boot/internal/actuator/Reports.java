@@ -37,7 +37,7 @@ final class Reports {
   private final List<CacheManager> managers;
   private final ProtectionSwitch protectionSwitch;
 
-  private record Adopted(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
+  private record AdoptedPart(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
 
   private Reports(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
@@ -84,7 +84,7 @@ final class Reports {
             store ->
                 store
                     .caches()
-                    .map(cache -> new Adopted(store.paddock(), cache, store.usagesOf(cache))))
+                    .map(cache -> new AdoptedPart(store.paddock(), cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rows.apply(each.cache.name())))
         .forEach(
             (name, same) -> all.putIfAbsent(name, adoptedReport(name, same, expiries.get(name))));
@@ -107,7 +107,7 @@ final class Reports {
 
   /** Reports on an adopted or coordinated cache or a cache-aside, adding up all its instances. */
   private CacheReport adoptedReport(
-      String name, List<Adopted> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
+      String name, List<AdoptedPart> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<Part> parts =
         same.stream().map(each -> new Part(each.paddock, each.cache.engine())).toList();
     ReportStats whileOn =
@@ -145,7 +145,7 @@ final class Reports {
     return new CacheReport(parts, true, mode, settings, stats, Advice.of(profile, basis));
   }
 
-  private Map<String, Object> settings(Adopted adopted) {
+  private Map<String, Object> settings(AdoptedPart adopted) {
     AdoptedCache cache = adopted.cache;
     boolean mayRefresh =
         cache.options().refreshesEarly()

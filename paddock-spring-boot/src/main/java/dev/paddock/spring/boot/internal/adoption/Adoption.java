@@ -67,10 +67,10 @@ public final class Adoption implements AutoCloseable {
   private final Map<RedisCacheWriter, RedisCacheWriter> proxies = new WeakIdentityMap<>();
   private final Map<Cache, Boolean> inspectedCaches = new WeakIdentityMap<>();
   private final Map<Class<?>, String> refusalReasons = new ConcurrentHashMap<>();
-  private final AtomicBoolean signalledLoads = new AtomicBoolean();
+  private final AtomicBoolean signalKeysInUse = new AtomicBoolean();
   private final AtomicLong nextReopenNanos = new AtomicLong(System.nanoTime());
   private volatile boolean closed;
-  private volatile Function<RedisConnectionFactory, Consumer<AdoptedStore>> onOpened =
+  private volatile Function<RedisConnectionFactory, Consumer<AdoptedStore>> onStoreOpened =
       factory -> store -> {};
 
   public Adoption(
@@ -123,7 +123,7 @@ public final class Adoption implements AutoCloseable {
       // Rethrow to fail startup. A StoreException occurs here only if paddock.require-redis is set.
       throw e;
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
-      String reason = writer.getClass().getName() + " cannot be adopted: " + explain(e);
+      String reason = writer.getClass().getName() + " cannot be adopted: " + describeFailure(e);
       if (refusalReasons.put(writer.getClass(), reason) == null) {
         log.warn(reason + ". Its caches work as before, without stampede protection.");
       }
@@ -150,7 +150,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  private static @Nullable String explain(Throwable failure) {
+  private static @Nullable String describeFailure(Throwable failure) {
     return failure instanceof LinkageError
         ? "this version of Spring or of the Redis client lacks something that Paddock needs ("
             + failure
@@ -289,16 +289,16 @@ public final class Adoption implements AutoCloseable {
    * #close} or {@link #forEveryStore}.
    */
   private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
-    var observer = onOpened;
+    var observer = onStoreOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);
     Function<FactoryRoute, AdoptedStore> open = storeOpener.get();
     boolean plain = interception.isPlain(factory, INTERCEPTION_WARNING);
     lock.lock();
     try {
-      if (closed || stores.containsKey(factory) || !observer.equals(onOpened)) {
+      if (closed || stores.containsKey(factory) || !observer.equals(onStoreOpened)) {
         return null;
       }
-      FactoryRoute route = new FactoryRoute(factory, plain, signalledLoads);
+      FactoryRoute route = new FactoryRoute(factory, plain, signalKeysInUse);
       if (background) {
         route.preferReactiveConnection();
       }
@@ -345,7 +345,7 @@ public final class Adoption implements AutoCloseable {
     List<AdoptedStore> open;
     lock.lock();
     try {
-      onOpened = action;
+      onStoreOpened = action;
       open = stores();
     } finally {
       lock.unlock();

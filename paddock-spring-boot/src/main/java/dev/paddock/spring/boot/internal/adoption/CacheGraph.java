@@ -52,7 +52,7 @@ public final class CacheGraph {
   }
 
   /** Returns whether a manager or cache is a proxy with no fixed target, such as a scoped bean. */
-  public boolean isIncomplete() {
+  public boolean hasUnresolvedProxy() {
     return nodes.stream()
         .anyMatch(
             node ->

@@ -66,7 +66,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         .reflection()
         .registerTypeIfPresent(
             loader, FactoryStores.LETTUCE, type -> type.withField("configuration"));
-    registerAdoption(hints, loader);
+    registerAdoptionHints(hints, loader);
     for (Class<?> store : List.of(FillStore.class, MarkerStore.class)) {
       hints.proxies().registerJdkProxy(store);
       hints.reflection().registerType(store, MemberCategory.INVOKE_PUBLIC_METHODS);
@@ -117,12 +117,12 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         List.of(
             Capabilities.TRANSACTION_LISTENER_CLASS,
             Capabilities.RECENT_LETTUCE_CLASS,
-            CallTrace.TRACER)) {
+            CallTrace.TRACER_CLASS_NAME)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }
   }
 
-  private static void registerAdoption(RuntimeHints hints, @Nullable ClassLoader loader) {
+  private static void registerAdoptionHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     for (Class<?> type :
         List.of(
             RedisCacheManager.class,

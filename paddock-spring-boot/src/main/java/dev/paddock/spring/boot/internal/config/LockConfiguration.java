@@ -62,11 +62,13 @@ public final class LockConfiguration {
       List<LeaseListener> listeners) {
     LeaseLock.Builder builder =
         LeaseLock.newBuilder().startWithoutStore(!properties.isRequireRedis());
-    CacheOptions.set("leases.holder", properties.getLeases().getHolder(), builder::holder);
-    CacheOptions.set(
+    CacheOptions.applyIfSet("leases.holder", properties.getLeases().getHolder(), builder::holder);
+    CacheOptions.applyIfSet(
         "leases.token-epoch", properties.getLeases().getTokenEpoch(), builder::tokenEpoch);
-    CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
-    CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
+    CacheOptions.applyIfSet(
+        "connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
+    CacheOptions.applyIfSet(
+        "command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
     listeners.forEach(builder::listener);
     Wording wording = new PropertyWording.OfEngine();
     try {

@@ -30,8 +30,8 @@ final class AddressFollowingStore {
   private final Supplier<CompletionStage<? extends FillStore>> opener;
   private final AtomicReference<CompletableFuture<FillStore>> factoryStore =
       new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
-  private final FillStore adopted = newProxy(FillStore.class, FillStore::adopted);
-  private final MarkerStore markers =
+  private final FillStore adoptedStoreProxy = newProxy(FillStore.class, FillStore::adopted);
+  private final MarkerStore markerStoreProxy =
       newProxy(MarkerStore.class, store -> requireNonNull(store.markers()));
   private volatile boolean closed;
 
@@ -65,8 +65,8 @@ final class AddressFollowingStore {
     return switch (method.getName()) {
       case "equals" -> proxy == args[0];
       case "hashCode" -> System.identityHashCode(proxy);
-      case "adopted" -> adopted;
-      case "markers" -> adopted.equals(proxy) ? null : markers;
+      case "adopted" -> adoptedStoreProxy;
+      case "markers" -> adoptedStoreProxy.equals(proxy) ? null : markerStoreProxy;
       case "close" -> {
         closed = true;
         originalStore.close();

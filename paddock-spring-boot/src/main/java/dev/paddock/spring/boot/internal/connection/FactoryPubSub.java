@@ -38,13 +38,13 @@ import org.springframework.data.redis.connection.SubscriptionListener;
 @SuppressWarnings({"FutureReturnValueIgnored", "ByteBufferBackingArray"})
 final class FactoryPubSub implements PubSubConnection, MessageListener, SubscriptionListener {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration LINGER = Duration.ofSeconds(5);
+  private static final Duration LINGER_TIME = Duration.ofSeconds(5);
 
   private final RedisConnectionFactory factory;
   private final Events events;
   private final Executor controlExecutor;
   private final Executor readers;
-  private volatile CompletableFuture<Boolean> opened = new CompletableFuture<>();
+  private volatile CompletableFuture<Boolean> firstSubscribed = new CompletableFuture<>();
   private volatile boolean closed;
 
   // Confined to the control thread.
@@ -63,7 +63,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
    */
   private @Nullable ByteBuffer lingeringChannel;
 
-  private long lingeringSince;
+  private long lingeringSinceNanos;
 
   FactoryPubSub(
       RedisConnectionFactory factory, Events events, Executor controlExecutor, Executor readers) {
@@ -133,7 +133,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
       }
     } else if (FactoryStores.isLettuce(factory)) {
       lingeringChannel = channel;
-      lingeringSince = System.nanoTime();
+      lingeringSinceNanos = System.nanoTime();
     } else {
       releaseConnection();
     }
@@ -143,7 +143,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     RedisConnection borrowed = factory.getConnection();
     connection = borrowed;
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
-    opened = confirmed;
+    firstSubscribed = confirmed;
     reader = CompletableFuture.runAsync(() -> borrowed.subscribe(this, first), readers);
     CompletableFuture.anyOf(reader, confirmed).orTimeout(TIMEOUT.toSeconds(), SECONDS).join();
     if (borrowed.getSubscription() == null) {
@@ -171,7 +171,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
           if (FactoryStores.isStopped(factory)) {
             events.failed(null);
           } else if (lingeringChannel != null
-              && System.nanoTime() - lingeringSince >= LINGER.toNanos()) {
+              && System.nanoTime() - lingeringSinceNanos >= LINGER_TIME.toNanos()) {
             releaseConnection();
           } else {
             checkLater(borrowed);
@@ -205,7 +205,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   @Override
   public void onChannelSubscribed(byte[] channel, long count) {
-    opened.complete(true);
+    firstSubscribed.complete(true);
     events.confirmed(channel, true);
   }
 

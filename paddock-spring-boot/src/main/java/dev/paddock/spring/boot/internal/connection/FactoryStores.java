@@ -39,7 +39,7 @@ public final class FactoryStores {
           + " spring.cache.type=redis, with @EnableCaching, to use Spring's manager, which Paddock"
           + " protects";
 
-  private static final boolean JEDIS_3 =
+  private static final boolean IS_JEDIS_3 =
       ClassUtils.isPresent("redis.clients.jedis.BinaryJedis", FactoryStores.class.getClassLoader());
 
   private static final int MIN_POOL_SIZE_FOR_PUBSUB = 3;
@@ -124,12 +124,12 @@ public final class FactoryStores {
     return !mayBeCluster(factory)
         && (isLettuce(factory)
             ? !((LettuceConnectionFactory) factory).getShareNativeConnection()
-            : !insideMulti || JEDIS_3);
+            : !insideMulti || IS_JEDIS_3);
   }
 
   /** Returns false if a subscription would starve a small Jedis pool. Waiters then poll. */
   static boolean canSpareConnection(RedisConnectionFactory factory) {
-    if (!isA(JEDIS, factory)) {
+    if (!isInstanceOf(JEDIS, factory)) {
       return true;
     }
     var jedis = (JedisConnectionFactory) SpringInternals.unproxied(factory);
@@ -140,7 +140,7 @@ public final class FactoryStores {
         || pool.getMaxTotal() >= MIN_POOL_SIZE_FOR_PUBSUB;
   }
 
-  static Duration timeout(RedisConnectionFactory factory) {
+  static Duration lettuceTimeoutOrZero(RedisConnectionFactory factory) {
     return isLettuce(factory)
         ? Duration.ofMillis(
             ((LettuceConnectionFactory) SpringInternals.unproxied(factory)).getTimeout())
@@ -158,7 +158,7 @@ public final class FactoryStores {
   }
 
   static boolean isLettuce(RedisConnectionFactory factory) {
-    return isA(LETTUCE, factory);
+    return isInstanceOf(LETTUCE, factory);
   }
 
   public static @Nullable RedisStandaloneConfiguration standaloneConfiguration(
@@ -167,7 +167,7 @@ public final class FactoryStores {
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).getStandaloneConfiguration();
     }
-    return isA(JEDIS, factory)
+    return isInstanceOf(JEDIS, factory)
         ? ((JedisConnectionFactory) target).getStandaloneConfiguration()
         : null;
   }
@@ -186,7 +186,7 @@ public final class FactoryStores {
         return new Address(lettuce.getHostName(), lettuce.getPort(), lettuce.getDatabase());
       };
     }
-    if (isA(JEDIS, factory)) {
+    if (isInstanceOf(JEDIS, factory)) {
       return () -> {
         var jedis = (JedisConnectionFactory) target;
         return new Address(jedis.getHostName(), jedis.getPort(), jedis.getDatabase());
@@ -201,11 +201,11 @@ public final class FactoryStores {
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).isClusterAware();
     }
-    return !isA(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
+    return !isInstanceOf(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
   }
 
-  static boolean isCluster(RedisConnectionFactory factory) {
-    return (isLettuce(factory) || isA(JEDIS, factory)) && mayBeCluster(factory);
+  static boolean isKnownCluster(RedisConnectionFactory factory) {
+    return (isLettuce(factory) || isInstanceOf(JEDIS, factory)) && mayBeCluster(factory);
   }
 
   public static boolean isStopped(RedisConnectionFactory factory) {
@@ -213,7 +213,7 @@ public final class FactoryStores {
   }
 
   /** Checks the factory's type by name, because the client library may be missing. */
-  static boolean isA(String name, RedisConnectionFactory factory) {
+  static boolean isInstanceOf(String name, RedisConnectionFactory factory) {
     Class<?> type = SpringInternals.unproxied(factory).getClass();
     while (type != null && !type.getName().equals(name)) {
       type = type.getSuperclass();
@@ -222,6 +222,6 @@ public final class FactoryStores {
   }
 
   public static boolean isJedisOrRedisson(RedisConnectionFactory factory) {
-    return isA(JEDIS, factory) || isA(REDISSON, factory);
+    return isInstanceOf(JEDIS, factory) || isInstanceOf(REDISSON, factory);
   }
 }

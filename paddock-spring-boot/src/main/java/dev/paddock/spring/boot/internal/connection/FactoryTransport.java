@@ -99,7 +99,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
     byte[][] all = concat(keys, args);
-    return script(
+    return sendScript(
         keys,
         args,
         redis ->
@@ -113,7 +113,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
     byte[][] all = concat(keys, args);
-    return script(
+    return sendScript(
         keys,
         args,
         redis ->
@@ -125,7 +125,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
   }
 
-  private CompletionStage<List<byte[]>> script(
+  private CompletionStage<List<byte[]>> sendScript(
       byte[][] keys,
       byte[][] args,
       Function<RedisConnection, @Nullable Object> blocking,
@@ -166,10 +166,10 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Reads the clock of any shard, because this transport treats all servers as one node. */
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return anyShard.send(probe -> probeKeysDenied ? plainTime() : scriptTime(probe));
+    return anyShard.send(probe -> probeKeysDenied ? readTimeByCommand() : readTimeByScript(probe));
   }
 
-  private CompletionStage<Long> scriptTime(byte[] probe) {
+  private CompletionStage<Long> readTimeByScript(byte[] probe) {
     return eval(TIME_SCRIPT, new byte[][] {probe}, new byte[0][])
         .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)))
         .exceptionallyCompose(
@@ -178,12 +178,12 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 return CompletableFuture.failedFuture(failure);
               }
               probeKeysDenied = true;
-              return plainTime();
+              return readTimeByCommand();
             });
   }
 
   /** Sends a plain TIME. It reads milliseconds, the only precision that all clients agree on. */
-  private CompletionStage<Long> plainTime() {
+  private CompletionStage<Long> readTimeByCommand() {
     return send(
         null,
         ConnectionKind.USUAL,

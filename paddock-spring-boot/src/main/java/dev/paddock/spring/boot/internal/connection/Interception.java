@@ -98,7 +98,10 @@ public final class Interception {
   public <K, V> RedisTemplate<K, V> unwrap(RedisTemplate<K, V> template) {
     return unwrap(
         template,
-        source -> isLazy(source) || isBean(source) || source instanceof HotSwappableTargetSource);
+        source ->
+            isLazy(source)
+                || targetsNamedBean(source)
+                || source instanceof HotSwappableTargetSource);
   }
 
   @SuppressWarnings("unchecked") // A proxy has the type of its target.
@@ -121,7 +124,7 @@ public final class Interception {
   private boolean hasFixedTarget(TargetSource source) {
     // Require every connection factory bean to be a singleton, because Spring does not reveal which
     // of them a lazy proxy resolves to.
-    return (isLazy(source) || isBean(source))
+    return (isLazy(source) || targetsNamedBean(source))
         && Arrays.stream(
                 BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
                     beans, RedisConnectionFactory.class, true, false))
@@ -132,7 +135,7 @@ public final class Interception {
     return source.getClass().getNestHost() == ContextAnnotationAutowireCandidateResolver.class;
   }
 
-  private static boolean isBean(TargetSource source) {
+  private static boolean targetsNamedBean(TargetSource source) {
     return source.getClass() == SimpleBeanTargetSource.class
         || source.getClass() == LazyInitTargetSource.class;
   }

@@ -21,7 +21,8 @@ public final class Pipelines {
   private Pipelines() {}
 
   public static boolean areSupported(RedisConnectionFactory factory) {
-    return FactoryStores.isLettuce(factory) || FactoryStores.isA(FactoryStores.JEDIS, factory);
+    return FactoryStores.isLettuce(factory)
+        || FactoryStores.isInstanceOf(FactoryStores.JEDIS, factory);
   }
 
   /** Queues a DEL. The connection must be pipelined, and outside MULTI. */

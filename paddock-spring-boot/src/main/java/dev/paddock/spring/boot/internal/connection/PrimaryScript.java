@@ -55,7 +55,7 @@ enum PrimaryScript implements ProtocolKeyword {
     try {
       return LettuceFutures.awaitOrCancel(
           commands.dispatch(this, new NestedMultiOutput<>(ByteArrayCodec.INSTANCE), all),
-          FactoryStores.timeout(factory).toNanos(),
+          FactoryStores.lettuceTimeoutOrZero(factory).toNanos(),
           NANOSECONDS);
     } catch (RuntimeException e) {
       throw Objects.requireNonNullElse(factory.translateExceptionIfPossible(e), e);

@@ -52,7 +52,7 @@ final class RefreshConnectionSelector {
     }
   }
 
-  ConnectionKind of(byte[][] args) {
+  ConnectionKind kindForScript(byte[][] args) {
     if (!anyRefreshStarted || args.length == 0 || args[0].length < OWNER_BYTES) {
       return ConnectionKind.USUAL;
     }

@@ -28,7 +28,7 @@ final class ReplyDeadlines {
 
   private final long timeoutNanos;
 
-  private final AtomicBoolean checking = new AtomicBoolean();
+  private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
   ReplyDeadlines(Duration clientTimeout) {
     // Add a second, so that the client's more informative timeout exception comes first.
@@ -60,14 +60,14 @@ final class ReplyDeadlines {
   }
 
   private void checkLater() {
-    if (!checking.get()
+    if (!checkScheduled.get()
         && !deadlineByPendingReply.isEmpty()
-        && checking.compareAndSet(false, true)) {
-      CompletableFuture.delayedExecutor(1, SECONDS, Runnable::run).execute(this::check);
+        && checkScheduled.compareAndSet(false, true)) {
+      CompletableFuture.delayedExecutor(1, SECONDS, Runnable::run).execute(this::cancelOverdue);
     }
   }
 
-  private void check() {
+  private void cancelOverdue() {
     long now = System.nanoTime();
     deadlineByPendingReply.forEach(
         (reply, deadline) -> {
@@ -75,7 +75,7 @@ final class ReplyDeadlines {
             reply.cancel(false);
           }
         });
-    checking.set(false);
+    checkScheduled.set(false);
     checkLater();
   }
 }

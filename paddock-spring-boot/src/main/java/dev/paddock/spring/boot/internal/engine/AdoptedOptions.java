@@ -73,7 +73,7 @@ public final class AdoptedOptions {
   }
 
   public static boolean adoptsAny(PaddockProperties properties) {
-    return CacheOptions.names(properties).stream()
+    return CacheOptions.cacheNames(properties).stream()
         .anyMatch(name -> CacheOptions.get(name, properties, CacheSettings::getAdopt).orElse(true));
   }
 

@@ -59,7 +59,7 @@ public final class AdoptedStore {
   private final Map<String, Set<CacheUsage>> usages = new ConcurrentHashMap<>();
   private final BackgroundStoreFactory store;
   private final Paddock paddock;
-  private final boolean cluster;
+  private final boolean mayBeCluster;
   private final boolean hasPool;
   private final String timeoutAdvice;
   private final Map<Class<?>, Object> attachments = new ConcurrentHashMap<>();
@@ -76,7 +76,7 @@ public final class AdoptedStore {
     this.hasPool = hasPool;
     this.timeoutAdvice = timeoutAdvice;
     this.route = route;
-    this.cluster = FactoryStores.mayBeCluster(route.factory());
+    this.mayBeCluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
     this.protection = protection;
     this.store =
@@ -89,7 +89,7 @@ public final class AdoptedStore {
     var unused = new KeyDeleter(this, route);
     this.paddock = new AdoptedWording.OfStore(timeoutAdvice).build(builder.store(store)::build);
     try {
-      CacheOptions.names(properties)
+      CacheOptions.cacheNames(properties)
           .forEach(
               name ->
                   new AdoptedOptions(name, properties)
@@ -134,7 +134,7 @@ public final class AdoptedStore {
 
   /** Returns a key's hash slot, since the factory hides its node. Returns 0 without a cluster. */
   public int shardOf(byte[] key) {
-    return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
+    return mayBeCluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
 
   public Duration commandTimeout() {
@@ -234,7 +234,7 @@ public final class AdoptedStore {
           .coordinator()
           .configureOverload(
               CacheOptions.overloadExceptions(name, properties),
-              () -> LoadLimits.settingForOverload(reported.get()));
+              () -> LoadLimits.suggestPropertiesForOverload(reported.get()));
       cache
           .coordinator()
           .setUnseenDeleteAdvice(

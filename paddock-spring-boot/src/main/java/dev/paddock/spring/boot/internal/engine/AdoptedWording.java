@@ -82,12 +82,12 @@ final class AdoptedWording extends PropertyWording {
   public String outageDescription() {
     return Arrays.stream(CacheUsage.values())
             .filter(usages::contains)
-            .map(this::outage)
+            .map(this::describeOutage)
             .collect(Collectors.joining(" "))
         + timeoutAdvice;
   }
 
-  private String outage(CacheUsage usage) {
+  private String describeOutage(CacheUsage usage) {
     return switch (usage) {
       case ADOPTED ->
           "As without Paddock, a failed read goes to the CacheErrorHandler, which by default fails"

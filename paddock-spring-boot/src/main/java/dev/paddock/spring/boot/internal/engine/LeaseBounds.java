@@ -96,8 +96,8 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
   }
 
   void apply(CacheBuilder<Object, Object> builder) {
-    CacheOptions.set(TIME, values.get(TIME), builder::leaseTime);
-    CacheOptions.set(FLOOR, values.get(FLOOR), builder::leaseFloor);
-    CacheOptions.set(CAP, values.get(CAP), builder::leaseCap);
+    CacheOptions.applyIfSet(TIME, values.get(TIME), builder::leaseTime);
+    CacheOptions.applyIfSet(FLOOR, values.get(FLOOR), builder::leaseFloor);
+    CacheOptions.applyIfSet(CAP, values.get(CAP), builder::leaseCap);
   }
 }

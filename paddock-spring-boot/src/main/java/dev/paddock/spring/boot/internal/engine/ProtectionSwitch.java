@@ -84,7 +84,7 @@ public final class ProtectionSwitch
   /** A mode that was set at runtime, and the configured modes at that moment. */
   private record Switch(ProtectionMode mode, ConfiguredModes configuredAtSwitch, long sequence) {
     /** Returns the mode that was set, unless a later property refresh reduced protection. */
-    ProtectionMode get(List<String> names, ConfiguredModes now) {
+    ProtectionMode effectiveMode(List<String> names, ConfiguredModes now) {
       ProtectionMode configured = now.get(names);
       return configured != configuredAtSwitch.get(names) && configured.compareTo(mode) > 0
           ? configured
@@ -135,7 +135,7 @@ public final class ProtectionSwitch
     }
   }
 
-  private List<String> namesOf(String cache) {
+  private List<String> actualAndDeclaredNames(String cache) {
     return Stream.concat(Stream.of(cache), renames.declaredNames(cache).stream()).toList();
   }
 
@@ -152,9 +152,9 @@ public final class ProtectionSwitch
     requireNonNull(cache, "cache");
     lock.lock();
     try {
-      List<String> names = namesOf(cache);
+      List<String> names = actualAndDeclaredNames(cache);
       Switch last = lastSwitch(names);
-      return last == null ? configured.get(names) : last.get(names, configured);
+      return last == null ? configured.get(names) : last.effectiveMode(names, configured);
     } finally {
       lock.unlock();
     }
@@ -175,7 +175,7 @@ public final class ProtectionSwitch
                 MAX_NAMES + " caches have been switched by name. Switch all caches instead.");
           }
           switchByCache.put(cache, new Switch(mode, configured, ++switchCount));
-          report("cache \"" + cache + "\"", mode);
+          logSwitch("cache \"" + cache + "\"", mode);
         });
   }
 
@@ -186,7 +186,7 @@ public final class ProtectionSwitch
         () -> {
           switchByCache.clear();
           switchForAllCaches = new Switch(mode, configured, ++switchCount);
-          report("all caches", mode);
+          logSwitch("all caches", mode);
         });
   }
 
@@ -208,7 +208,7 @@ public final class ProtectionSwitch
   }
 
   /** Keeps the previous mode if {@code protection} is invalid, and skips other invalid values. */
-  private record LenientBindHandler(ConfiguredModes before) implements BindHandler {
+  private record LenientBindHandler(ConfiguredModes previousModes) implements BindHandler {
     @Override
     public @Nullable Object onFailure(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) {
@@ -217,8 +217,8 @@ public final class ProtectionSwitch
       }
       log.warn(name + " keeps its previous value. It must be on, observe or off.");
       return name.getElement(1, Form.UNIFORM).equals("defaults")
-          ? before.defaultMode
-          : before.explicitMode(name.getElement(2, Form.ORIGINAL));
+          ? previousModes.defaultMode
+          : previousModes.explicitMode(name.getElement(2, Form.ORIGINAL));
     }
   }
 
@@ -242,7 +242,7 @@ public final class ProtectionSwitch
     return mode.name().toLowerCase(Locale.ROOT);
   }
 
-  private static void report(String caches, ProtectionMode mode) {
+  private static void logSwitch(String caches, ProtectionMode mode) {
     String message = "Protection of " + caches + " is switched to " + text(mode) + ".";
     if (mode == ProtectionMode.ON) {
       log.info(message);
@@ -291,7 +291,7 @@ public final class ProtectionSwitch
     if (mode == ProtectionMode.ON) {
       store.connect();
     }
-    List<String> names = namesOf(cache);
+    List<String> names = actualAndDeclaredNames(cache);
     boolean revokes = lastSwitch(names) != null || mode != modesAtStartup.get(names);
     engine.setBypass(
         mode == ProtectionMode.ON

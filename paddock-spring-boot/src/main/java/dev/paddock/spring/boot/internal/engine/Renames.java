@@ -53,11 +53,12 @@ public final class Renames {
       }
       origins.clear();
     }
-    origins.compute(name, (same, known) -> with(known == null ? NONE : known, declared, name));
+    origins.compute(
+        name, (same, known) -> withDeclaredName(known == null ? NONE : known, declared, name));
     return true;
   }
 
-  private Origin with(Origin known, String declared, String name) {
+  private Origin withDeclaredName(Origin known, String declared, String name) {
     List<String> all =
         Stream.concat(known.declared.stream(), Stream.of(declared)).distinct().toList();
     return new Origin(
@@ -84,7 +85,7 @@ public final class Renames {
     return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));
   }
 
-  public boolean isRenamed(String name) {
+  public boolean appearsInRename(String name) {
     return origins.containsKey(name)
         || origins.values().stream().anyMatch(origin -> origin.declared.contains(name));
   }

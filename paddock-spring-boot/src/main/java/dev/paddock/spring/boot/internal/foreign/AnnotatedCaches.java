@@ -25,11 +25,11 @@ final class AnnotatedCaches {
    * Records the manager that an annotation uses, so that {@link #isLocalLevel} can ask it for the
    * cache. That is needed if the application writes to the cache before any method has read it.
    */
-  void onDeclared(String name, CacheManager manager) {
+  void recordManager(String name, CacheManager manager) {
     managers.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
   }
 
-  void onRead(String name, Cache cache) {
+  void recordCacheClass(String name, Cache cache) {
     classes.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(classOf(cache));
   }
 
@@ -47,7 +47,7 @@ final class AnnotatedCaches {
         Cache declared =
             ForeignCaches.<@Nullable Cache>withoutInterception(() -> manager.getCache(name));
         if (declared != null) {
-          onRead(name, declared);
+          recordCacheClass(name, declared);
         }
       } catch (RuntimeException e) {
         // Assume that it is not an L1 cache. A tenant's manager may throw outside a request.

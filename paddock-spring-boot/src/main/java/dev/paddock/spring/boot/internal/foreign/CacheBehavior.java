@@ -33,7 +33,7 @@ final class CacheBehavior {
 
   private final String name;
   private final long processId = UUID.randomUUID().getLeastSignificantBits();
-  private final AtomicLong loads = new AtomicLong();
+  private final AtomicLong loadCounter = new AtomicLong();
   private final AtomicReference<byte[]> lastSignalWithoutValue = new AtomicReference<>(new byte[0]);
   private final AtomicInteger missingInARow = new AtomicInteger();
   private final AtomicBoolean warnedOfLocal = new AtomicBoolean();
@@ -55,7 +55,7 @@ final class CacheBehavior {
   byte[] newSignal() {
     return ByteBuffer.allocate(SIGNAL_BYTES)
         .putLong(processId)
-        .putLong(loads.incrementAndGet())
+        .putLong(loadCounter.incrementAndGet())
         .putLong(System.currentTimeMillis())
         .array();
   }
@@ -68,7 +68,7 @@ final class CacheBehavior {
    * Returns whether another process ran the load that a caller waited for. If so, records whether
    * the caller found its value, which shows whether the cache is shared.
    */
-  boolean onSignal(byte[] signal, boolean found) {
+  boolean recordIfRemoteLoad(byte[] signal, boolean found) {
     if (signal.length >= SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == processId) {
       return false;
     }
@@ -100,7 +100,7 @@ final class CacheBehavior {
    *
    * @param outdated whether that load ended before the caller's miss
    */
-  boolean mayStoreLate(boolean outdated) {
+  boolean shouldAwaitLatePut(boolean outdated) {
     return (storesLate || !outdated) && noLateReadsUntilNanos - System.nanoTime() <= 0;
   }
 

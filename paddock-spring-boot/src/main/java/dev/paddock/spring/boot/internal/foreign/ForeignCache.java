@@ -64,7 +64,7 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /** In observe mode, rereads a sample of keys before their put, to count avoidable loads. */
-  public void checkBeforeFill(Object key) {
+  public void sampleAvoidableLoad(Object key) {
     Bypass bypass = bypass();
     Observation observation = bypass == null ? null : bypass.observation();
     if (observation != null) {
@@ -95,7 +95,7 @@ public final class ForeignCache implements CommitRevocations.Target {
    * after a failed read. It is also true while Redis is unreachable, except for a cache with a load
    * limit, which needs the read to detect a miss.
    */
-  public boolean isFailing() {
+  public boolean skipsExtraRead() {
     return behavior().isFailing()
         || (!shared.revoker().isReachable() && loadLimitOnlyEntry() == null);
   }
@@ -119,13 +119,13 @@ public final class ForeignCache implements CommitRevocations.Target {
    * slow down every hit.
    */
   public Cache.@Nullable ValueWrapper read(Object key) {
-    Cache.ValueWrapper hit = readAgain(key);
+    Cache.ValueWrapper hit = readUncounted(key);
     adopted.coordinator().onRead(NO_KEY, hit != null);
     return hit;
   }
 
-  Cache.@Nullable ValueWrapper readAgain(Object key) {
-    shared.annotated().onRead(adopted.engine().name(), cache);
+  Cache.@Nullable ValueWrapper readUncounted(Object key) {
+    shared.annotated().recordCacheClass(adopted.engine().name(), cache);
     try {
       return ForeignCaches.<Cache.@Nullable ValueWrapper>withoutInterception(() -> cache.get(key));
     } catch (RuntimeException e) {
@@ -182,7 +182,7 @@ public final class ForeignCache implements CommitRevocations.Target {
    */
   public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
     Bypass bypass = bypass();
-    KeyRange range = bypass == null || bypass.revokes() ? range(key) : null;
+    KeyRange range = bypass == null || bypass.revokesLeases() ? range(key) : null;
     if (range != null && bypass != null) {
       CommitRevocations.revokeInBackground(this, List.of(range));
     } else if (range != null) {
@@ -235,7 +235,7 @@ public final class ForeignCache implements CommitRevocations.Target {
    */
   private byte @Nullable [] engineKey(Object key) {
     try {
-      return (prefix() + RawValues.digest(shared.keyText().format(key))).getBytes(US_ASCII);
+      return (prefix() + RawValues.digest(shared.keyFormat().format(key))).getBytes(US_ASCII);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
       // Leave the load uncoordinated instead of failing the call. An entity's toString can recurse
       // forever, yet the key may work in a cache that never calls toString.

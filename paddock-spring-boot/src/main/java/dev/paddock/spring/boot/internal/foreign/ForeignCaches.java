@@ -65,17 +65,18 @@ public final class ForeignCaches {
   record Shared(
       AdoptedStore store,
       LeaseRevoker revoker,
-      KeyFormat<Object> keyText,
+      KeyFormat<Object> keyFormat,
       AnnotatedCaches annotated,
-      Map<Object, CacheBehavior> byEngine) {
+      Map<Object, CacheBehavior> behaviorByEngine) {
     CacheBehavior behavior(AdoptedCache cache) {
-      return byEngine.computeIfAbsent(cache.engine(), engine -> new CacheBehavior(cache.name()));
+      return behaviorByEngine.computeIfAbsent(
+          cache.engine(), engine -> new CacheBehavior(cache.name()));
     }
   }
 
   private final PaddockProperties properties;
   private final Adoption adoption;
-  private final Supplier<KeyFormat<Object>> keyText;
+  private final Supplier<KeyFormat<Object>> keyFormat;
   private final Map<Cache, Kind> kinds = new WeakIdentityMap<>();
   private final AnnotatedCaches annotated = new AnnotatedCaches();
   private final AtomicReference<@Nullable Shared> shared = new AtomicReference<>();
@@ -84,15 +85,15 @@ public final class ForeignCaches {
   private volatile @Nullable RedisConnectionFactory factory;
 
   public ForeignCaches(
-      PaddockProperties properties, Adoption adoption, Supplier<KeyFormat<Object>> keyText) {
+      PaddockProperties properties, Adoption adoption, Supplier<KeyFormat<Object>> keyFormat) {
     this.properties = properties;
     this.adoption = adoption;
-    this.keyText = keyText;
+    this.keyFormat = keyFormat;
   }
 
   /** Returns the name of a {@code coordinate} property that is true, or null if there is none. */
   public static @Nullable String enablingProperty(PaddockProperties properties) {
-    return CacheOptions.names(properties).stream()
+    return CacheOptions.cacheNames(properties).stream()
         .filter(name -> isRequested(name, properties))
         .map(
             name ->
@@ -122,7 +123,7 @@ public final class ForeignCaches {
     shared(found);
   }
 
-  public boolean isOn() {
+  public boolean isCoordinating() {
     return factory != null;
   }
 
@@ -134,8 +135,8 @@ public final class ForeignCaches {
     return CacheOptions.get(configuredName, properties, CacheSettings::getCoordinate).orElse(false);
   }
 
-  public void onDeclared(String name, CacheManager manager) {
-    annotated.onDeclared(name, manager);
+  public void recordManager(String name, CacheManager manager) {
+    annotated.recordManager(name, manager);
   }
 
   /** Returns the coordinated view of a cache, or null if the cache is not coordinated. */
@@ -166,7 +167,7 @@ public final class ForeignCaches {
                     : new Shared(
                         store,
                         new LeaseRevoker(store),
-                        keyText.get(),
+                        keyFormat.get(),
                         annotated,
                         new ConcurrentHashMap<>()));
   }
@@ -219,7 +220,7 @@ public final class ForeignCaches {
     Shared known = shared.get();
     return known == null
         ? List.of()
-        : known.byEngine.values().stream().map(CacheBehavior::name).toList();
+        : known.behaviorByEngine.values().stream().map(CacheBehavior::name).toList();
   }
 
   /** Runs a task, and keeps {@link ForeignProxies} from intercepting its cache calls. */

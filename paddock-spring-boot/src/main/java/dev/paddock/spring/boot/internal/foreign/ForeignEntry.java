@@ -74,7 +74,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   }
 
   @Override
-  public boolean mayBeStored(Claim claim, Grant grant) {
+  public boolean needsReread(Claim claim, Grant grant) {
     if (sharingScope == SharingScope.FLEET && grant.isDegraded()) {
       foreign.suspectOutage();
       return false;
@@ -90,7 +90,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   @Override
   public @Nullable Found<Object> readAgain() {
     try {
-      return found(foreign.readAgain(key));
+      return toFound(foreign.readUncounted(key));
     } catch (RuntimeException e) {
       return null;
     }
@@ -106,13 +106,13 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
             && !sawLoadEnd
             && CacheBehavior.loadEndMillis(signal) <= missMillis;
     sawLoadEnd = true;
-    if (found == null && foreign.behavior().mayStoreLate(outdated)) {
+    if (found == null && foreign.behavior().shouldAwaitLatePut(outdated)) {
       found = awaitLatePut(outdated ? missMillis - CacheBehavior.loadEndMillis(signal) : 0);
     }
     if (found == null && outdated) {
       return null;
     }
-    boolean remote = foreign.behavior().onSignal(signal, found != null);
+    boolean remote = foreign.behavior().recordIfRemoteLoad(signal, found != null);
     loadsUnshared = !remote || sharingScope == SharingScope.PROCESS;
     sharingScope = loadsUnshared ? SharingScope.CALLER : SharingScope.PROCESS;
     return found;
@@ -125,7 +125,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
             TimeUnit.MILLISECONDS.toNanos(LATE_PUT_MILLIS - ageMillis),
             engine().configuration().maxWait().toNanos() - (System.nanoTime() - missNanos));
     long pauseNanos = TimeUnit.MILLISECONDS.toNanos(8);
-    for (; leftNanos > 0 && !foreign.isFailing(); leftNanos -= pauseNanos, pauseNanos *= 2) {
+    for (; leftNanos > 0 && !foreign.skipsExtraRead(); leftNanos -= pauseNanos, pauseNanos *= 2) {
       try {
         TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, leftNanos));
       } catch (InterruptedException e) {
@@ -147,15 +147,18 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   }
 
   @Override
-  public Runnable removal() {
+  public Runnable evictionTask() {
     ForeignCache cache = foreign;
     Object evicted = key;
     return () -> cache.evictKeepingLease(evicted);
   }
 
   @Override
-  public Store open(OpenLoad load) {
-    Store store = loadsUnshared ? new UnsharedEntry(engine(), true).open(load) : super.open(load);
+  public Store prepareStore(OpenLoad load) {
+    Store store =
+        loadsUnshared
+            ? new UnsharedEntry(engine(), true).prepareStore(load)
+            : super.prepareStore(load);
     return loadsUnshared || !storesAtCommit() ? store : put -> store.put(() -> putAtCommit(put));
   }
 

@@ -111,7 +111,7 @@ final class AsyncResults {
                                 .contextWrite(context.putNonNull(OpenLoad.class, innermost))
                                 .toFuture();
                         if (!outlivesTransaction) {
-                          load.cancelled().thenRun(() -> running.cancel(false));
+                          load.whenCancelled().thenRun(() -> running.cancel(false));
                         }
                         return running;
                       })));

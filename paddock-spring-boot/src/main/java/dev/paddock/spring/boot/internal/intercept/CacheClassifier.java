@@ -36,7 +36,7 @@ record CacheClassifier(
     Verdict verdict = classifyBeforeFirstCall(source, graph, name);
     boolean onlyLocal =
         graph.all(CacheManager.class).findAny().isPresent()
-            && !graph.isIncomplete()
+            && !graph.hasUnresolvedProxy()
             && ForeignCaches.isLocal(graph);
     return verdict.equals(Verdict.UNKNOWN)
             && !onlyLocal
@@ -48,7 +48,8 @@ record CacheClassifier(
 
   private Verdict classifyBeforeFirstCall(@Nullable Object source, CacheGraph graph, String name) {
     if (source == null
-        || ((source instanceof CacheResolver || graph.isIncomplete()) && !reachesRedis(graph))) {
+        || ((source instanceof CacheResolver || graph.hasUnresolvedProxy())
+            && !reachesRedis(graph))) {
       return Verdict.UNKNOWN;
     }
     if (!reachesRedis(graph)) {

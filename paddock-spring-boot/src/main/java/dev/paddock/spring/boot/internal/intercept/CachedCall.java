@@ -74,7 +74,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private boolean hasNativeCache;
   private volatile @Nullable CommitRevocations evictionsBeforeInvocation;
   private volatile @Nullable Refresh refresh;
-  private volatile boolean takenOver;
+  private volatile boolean takenOverFromSpring;
   private volatile @Nullable Object observerState;
   private volatile @Nullable TooManyLoadsException loadLimitRejection;
 
@@ -175,7 +175,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         return true;
       }
     }
-    return takenOver;
+    return takenOverFromSpring;
   }
 
   private boolean isProtected() {
@@ -235,7 +235,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   /** Returns whether a lookup has reached an adopted cache that is in OFF or OBSERVE mode. */
   private boolean isBypassed() {
-    return reads.stream().anyMatch(read -> read.writerRead.isBypassed());
+    return reads.stream().anyMatch(read -> read.writerRead.isUnprotected());
   }
 
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
@@ -314,7 +314,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (bypass != null) {
       return observedLoad.getOrLoad(bypass, ownGet);
     }
-    if (foreign.isFailing()) {
+    if (foreign.skipsExtraRead()) {
       return ownGet.get();
     }
     Cache.ValueWrapper hit;
@@ -402,7 +402,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                     .getErrorHandler()
                     .handleCachePutError(error, read.cache, read.key, null),
             due);
-    if (!read.writerRead.onClientThread()) {
+    if (!read.writerRead.isOnClientThread()) {
       entry.preferThisThread();
     }
     addTarget(read, entry);
@@ -418,7 +418,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   @Override
   public @Nullable Object invoke() {
     reads.forEach(read -> observedLoad.add(read.writerRead.observation()));
-    if (takenOver) {
+    if (takenOverFromSpring) {
       TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {
         // The load limit rejected this call, and the error handler swallowed that. Throw again, or
@@ -434,7 +434,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (targets.isEmpty()) {
       return run();
     }
-    takenOver = true;
+    takenOverFromSpring = true;
     // Sort the caches, so that all methods take leases in the same order and cannot deadlock.
     targets.sort(Comparator.comparing(target -> target.cache().getName()));
     Caller asking = caller();
@@ -476,11 +476,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  void reportMissIfUnadopted(Cache cache) {
+  void reportMissIfNeverProtected(Cache cache) {
     interceptor
         .protection()
         .summary()
-        .recordMissIfUnadopted(method, operations.get(0).getTarget(), cache);
+        .recordMissIfNeverProtected(method, operations.get(0).getTarget(), cache);
   }
 
   boolean missedInRedis() {
@@ -533,7 +533,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   /** Runs the load of an asynchronous {@code sync=true} method. Spring converts the result. */
   CompletableFuture<@Nullable Object> loadSynchronized(
       Supplier<CompletableFuture<@Nullable Object>> loader) {
-    takenOver = true;
+    takenOverFromSpring = true;
     addAdoptedTargets();
     MethodLoad load = newMethodLoad(caller(), enclosingLoad);
     return AsyncResults.withOriginalFailure(

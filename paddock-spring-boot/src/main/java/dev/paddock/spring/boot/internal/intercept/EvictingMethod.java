@@ -33,7 +33,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
       throw e;
     }
     Object followed =
-        result instanceof CompletableFuture<?> future && mayReturn(CompletableFuture.class)
+        result instanceof CompletableFuture<?> future && returnTypeAccepts(CompletableFuture.class)
             ? thenRevoke(future.toCompletableFuture(), revocation())
             : HAS_REACTOR ? Reactive.thenRevoke(result, this) : null;
     if (followed != null) {
@@ -43,7 +43,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     return result;
   }
 
-  private boolean mayReturn(Class<?> type) {
+  private boolean returnTypeAccepts(Class<?> type) {
     return method.getReturnType().isAssignableFrom(type);
   }
 
@@ -92,10 +92,10 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
      */
     static @Nullable Object thenRevoke(@Nullable Object result, EvictingMethod evicting) {
       Mono<?> revocation = Mono.fromFuture(evicting.revocation());
-      if (result instanceof Mono<?> mono && evicting.mayReturn(Mono.class)) {
+      if (result instanceof Mono<?> mono && evicting.returnTypeAccepts(Mono.class)) {
         return Mono.usingWhen(Mono.just(mono), work -> work, work -> revocation);
       }
-      if (result instanceof Flux<?> flux && evicting.mayReturn(Flux.class)) {
+      if (result instanceof Flux<?> flux && evicting.returnTypeAccepts(Flux.class)) {
         return Flux.usingWhen(Mono.just(flux), work -> work, work -> revocation);
       }
       return null;

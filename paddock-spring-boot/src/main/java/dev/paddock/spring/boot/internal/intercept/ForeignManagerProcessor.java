@@ -36,7 +36,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
       caches = beans.getBean(Protection.BEAN_NAME, Protection.class).foreignCaches();
     }
     ForeignCaches known = caches;
-    return known != null && known.isOn() ? known : null;
+    return known != null && known.isCoordinating() ? known : null;
   }
 
   @Override

@@ -80,13 +80,13 @@ final class IneffectiveProperties {
     this.properties = properties;
     this.hasOwnManager = !Beans.existing(beans, CacheMethods.class).isEmpty();
     Beans.existing(beans, TemplateAsides.class)
-        .forEach(each -> cacheAsideNames.addAll(each.names()));
+        .forEach(each -> cacheAsideNames.addAll(each.namesCreatedDuringStartup()));
   }
 
   void report(Set<String> annotated, Map<String, Verdict> verdicts, Map<String, String> readFirst) {
     check(settings(properties.getDefaults(), name -> DEFAULTS + "." + name), null, true);
     checkProcessLimits(verdicts.values());
-    Set<String> names = CacheOptions.names(properties);
+    Set<String> names = CacheOptions.cacheNames(properties);
     names.forEach(name -> findings.addAll(new AdoptedOptions(name, properties).conflicts()));
     Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotated);
     for (String name : known) {

@@ -68,7 +68,7 @@ final class MethodLoad {
   }
 
   /** Returns a future that completes when the load should stop after a {@link #cancel}. */
-  CompletableFuture<Boolean> cancelled() {
+  CompletableFuture<Boolean> whenCancelled() {
     return cancelled;
   }
 
@@ -122,7 +122,7 @@ final class MethodLoad {
   private @Nullable Object get(
       int index, @Nullable OpenLoad outer, Supplier<@Nullable Object> method) {
     if (index == targets.size()) {
-      return onResult(caller.trace().load(tracedName(), method::get));
+      return onResult(caller.trace().load(cacheNameForTrace(), method::get));
     }
     try {
       return addSharedLoad(targets.get(index), outer)
@@ -138,7 +138,7 @@ final class MethodLoad {
     targets.forEach(target -> addSharedLoad(target, parent).storeWithoutLease(value));
   }
 
-  private String tracedName() {
+  private String cacheNameForTrace() {
     return targets.get(targets.size() - 1).entry.engine().name();
   }
 
@@ -157,7 +157,7 @@ final class MethodLoad {
       CompletableFuture<@Nullable Object> result =
           targets.isEmpty()
               ? method.apply(outer)
-              : caller.trace().loadAsync(tracedName(), () -> method.apply(outer));
+              : caller.trace().loadAsync(cacheNameForTrace(), () -> method.apply(outer));
       return result.thenApply(this::onResult);
     }
     return addSharedLoad(targets.get(index), outer)

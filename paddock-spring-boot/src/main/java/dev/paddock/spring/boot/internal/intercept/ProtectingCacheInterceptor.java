@@ -72,11 +72,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     CachedCall call = new CachedCall(this, invoker, method, args);
     CallObserver calls = observer;
     return calls == null
-        ? serve(call, target, args)
-        : calls.run(call, () -> serve(call, target, args));
+        ? executeAsCurrentCall(call, target, args)
+        : calls.run(call, () -> executeAsCurrentCall(call, target, args));
   }
 
-  private @Nullable Object serve(CachedCall call, Object target, @Nullable Object[] args) {
+  private @Nullable Object executeAsCurrentCall(
+      CachedCall call, Object target, @Nullable Object[] args) {
     Runnable leave = Caller.Source.CURRENT.enter(call);
     try {
       return super.execute(call, target, call.method(), args);
@@ -100,7 +101,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     // Resolve coordinated caches without their lease-revoking proxies, because this interceptor
     // already revokes leases before it writes.
     Operation context =
-        protection().foreignCaches().isOn()
+        protection().foreignCaches().isCoordinating()
             ? ForeignCaches.withoutInterception(
                 () -> new Operation(metadata, args, target, currentCall()))
             : new Operation(metadata, args, target, currentCall());
@@ -146,7 +147,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 key,
                 observed,
                 () -> {
-                  if (observed.isBypassed()) {
+                  if (observed.isUnprotected()) {
                     return loader.call();
                   }
                   if (OpenLoad.current() == outer && observed.rejectSyncReply()) {
@@ -157,7 +158,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                   } else if (observed.reply() != null) {
                     call.reportMiss(cache);
                   } else {
-                    call.reportMissIfUnadopted(cache);
+                    call.reportMissIfNeverProtected(cache);
                   }
                   var limited = observed.engineWithLoadLimit();
                   return OpenLoad.current() == outer && limited != null
@@ -288,7 +289,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     if (call == null) {
       ForeignCache foreign = protection().foreignCaches().find(cache);
       if (foreign != null && isBlockingCall()) {
-        foreign.checkBeforeFill(key);
+        foreign.sampleAvoidableLoad(key);
       }
       put(cache, key, value);
       return;
@@ -377,7 +378,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
         && writer.supportsAsyncRetrieve())) {
       return own.apply(
           () -> {
-            call.reportMissIfUnadopted(cache);
+            call.reportMissIfNeverProtected(cache);
             return loader.get();
           });
     }

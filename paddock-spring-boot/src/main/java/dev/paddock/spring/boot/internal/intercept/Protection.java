@@ -121,7 +121,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     }
     foreignCaches.start(beans);
     var unusedDecorator = decorator.get();
-    traces = CallTrace.source(beans);
+    traces = CallTrace.supplierFrom(beans);
     summary.start(aspects);
   }
 

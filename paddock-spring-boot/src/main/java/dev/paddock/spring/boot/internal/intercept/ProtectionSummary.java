@@ -60,7 +60,7 @@ public final class ProtectionSummary {
   private final PaddockProperties properties;
   private final Adoption adoption;
   private final ForeignCaches foreignCaches;
-  private final Map<String, Verdict> caches = new ConcurrentSkipListMap<>();
+  private final Map<String, Verdict> verdictByCache = new ConcurrentSkipListMap<>();
   private final CacheClassifier classifier;
   private final Set<String> annotatedNames = new HashSet<>();
 
@@ -109,11 +109,11 @@ public final class ProtectionSummary {
     }
     for (String name : beans.getBeanDefinitionNames()) {
       if (!beans.containsSingleton(name)) {
-        inspectLazy(name, aspects);
+        inspectLazyBean(name, aspects);
       }
     }
     new IneffectiveProperties(beans, properties)
-        .report(annotatedNames, caches, firstProtectedCacheByName);
+        .report(annotatedNames, verdictByCache, firstProtectedCacheByName);
     if (!verdictByMethod.isEmpty()) {
       logSummary();
     }
@@ -142,7 +142,7 @@ public final class ProtectionSummary {
     if (!Capabilities.WRITER_ACCEPTS_LOADER) {
       text.append("\n  not protected before Spring Boot 3.4: Cache.get(key, Callable)");
     }
-    if (verdictByMethod.values().stream().anyMatch(Verdict::warn)) {
+    if (verdictByMethod.values().stream().anyMatch(Verdict::needsWarning)) {
       log.warn(text);
     } else {
       log.info(text);
@@ -172,7 +172,7 @@ public final class ProtectionSummary {
             : verdict.equals(Verdict.UNKNOWN));
   }
 
-  private void inspectLazy(String name, List<CacheAspectSupport> aspects) {
+  private void inspectLazyBean(String name, List<CacheAspectSupport> aspects) {
     try {
       Class<?> type =
           beans.getBeanDefinition(name).isLazyInit() ? beans.getType(name, false) : null;
@@ -298,10 +298,10 @@ public final class ProtectionSummary {
     String first = null;
     for (String cache : operation.getCacheNames()) {
       if (source instanceof CacheManager manager) {
-        foreignCaches.onDeclared(cache, manager);
+        foreignCaches.recordManager(cache, manager);
       }
       Verdict verdict = classifier.classifyByName(source, cache);
-      caches.merge(cache, verdict, Verdict::ifUnprotectedUse);
+      verdictByCache.merge(cache, verdict, Verdict::ifUnprotectedUse);
       if (first == null) {
         firstProtectedCacheByName.put(cache, cache);
         first = verdict.isProtected() ? cache : null;
@@ -332,8 +332,8 @@ public final class ProtectionSummary {
     }
     String name = name(method, AopProxyUtils.ultimateTargetClass(target));
     Verdict before = verdictByMethod.put(name, verdict);
-    if (verdict.warn()
-        && (before == null || !before.warn())
+    if (verdict.needsWarning()
+        && (before == null || !before.needsWarning())
         && warnedReasons.add(verdict.reason())) {
       log.warn(name + " is not protected: " + verdict.reason());
     }
@@ -343,7 +343,7 @@ public final class ProtectionSummary {
    * Like {@link #recordMiss}, but ignores a cache that is normally protected, because an outage may
    * have caused its unprotected miss.
    */
-  void recordMissIfUnadopted(Method method, Object target, Cache cache) {
+  void recordMissIfNeverProtected(Method method, Object target, Cache cache) {
     if (!methodsWithMiss.containsKey(new MethodClassKey(method, target.getClass()))
         && !classifier.classifyResolved(cache).isProtected()) {
       recordMiss(method, target, cache);
@@ -385,7 +385,7 @@ public final class ProtectionSummary {
    */
   private Set<String> cachesOf(String method) {
     Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
-    return names.isEmpty() && !caches.containsValue(Verdict.NATIVE) ? Set.of("") : names;
+    return names.isEmpty() && !verdictByCache.containsValue(Verdict.NATIVE) ? Set.of("") : names;
   }
 
   /** Returns why protection is off for all of a method's caches, or null if it is on for any. */
@@ -393,7 +393,7 @@ public final class ProtectionSummary {
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     String reason = null;
     for (String cache : cachesOf(method)) {
-      Verdict verdict = caches.getOrDefault(cache, Verdict.UNKNOWN);
+      Verdict verdict = verdictByCache.getOrDefault(cache, Verdict.UNKNOWN);
       if (verdict.isProtected() || verdict.equals(Verdict.UNKNOWN)) {
         ProtectionMode mode = modes.get(cache);
         if (mode == ProtectionMode.ON || verdict.equals(Verdict.NATIVE)) {
@@ -410,7 +410,7 @@ public final class ProtectionSummary {
 
   private Map<String, String> modes() {
     Map<String, String> modes = new TreeMap<>();
-    caches.forEach((cache, verdict) -> modes.put(cache, verdict.mode()));
+    verdictByCache.forEach((cache, verdict) -> modes.put(cache, verdict.mode()));
     return modes;
   }
 

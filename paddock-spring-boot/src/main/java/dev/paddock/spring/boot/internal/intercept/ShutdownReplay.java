@@ -69,7 +69,7 @@ public final class ShutdownReplay implements SmartLifecycle {
     Protection.adoptedStores(beans).forEach(store -> store.route().setPaused(true));
     CompletableFuture<?>[] replays =
         Protection.engines(beans).stream()
-            .map(engine -> Workers.start(() -> flush(engine)))
+            .map(engine -> Workers.startCatching(() -> flush(engine)))
             .toArray(CompletableFuture[]::new);
     CompletableFuture<?>[] loads =
         Stream.concat(

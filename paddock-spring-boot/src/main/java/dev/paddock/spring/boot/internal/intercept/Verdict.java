@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.intercept;
 import dev.paddock.spring.boot.internal.Logs;
 
 /** How a cache or method is protected, or else why it is not and whether to log a warning. */
-record Verdict(String mode, String reason, boolean warn) {
+record Verdict(String mode, String reason, boolean needsWarning) {
   static final Verdict ADOPTED = new Verdict("adopted", "", false);
   static final Verdict NATIVE = new Verdict("native", "", false);
   static final Verdict COORDINATED = new Verdict("coordinated", "", false);

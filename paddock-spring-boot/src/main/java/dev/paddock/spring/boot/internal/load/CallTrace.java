@@ -25,9 +25,9 @@ public class CallTrace {
   public static final CallTrace NONE = new CallTrace();
 
   /** The key of the current observation in a Reactor context. */
-  public static final String CONTEXT_KEY = "micrometer.observation";
+  public static final String OBSERVATION_KEY = "micrometer.observation";
 
-  public static final String TRACER = "io.micrometer.tracing.Tracer";
+  public static final String TRACER_CLASS_NAME = "io.micrometer.tracing.Tracer";
 
   public interface Body<T, E extends Exception> {
     @Nullable T run() throws E;
@@ -36,9 +36,9 @@ public class CallTrace {
   CallTrace() {}
 
   /** Returns a supplier of traces. A trace's parent is the calling thread's current span. */
-  public static Supplier<CallTrace> source(BeanFactory beans) {
-    return ClassUtils.isPresent(TRACER, CallTrace.class.getClassLoader())
-        ? ObservedCall.sourceIn(beans)
+  public static Supplier<CallTrace> supplierFrom(BeanFactory beans) {
+    return ClassUtils.isPresent(TRACER_CLASS_NAME, CallTrace.class.getClassLoader())
+        ? ObservedCall.tracingSupplier(beans)
         : () -> NONE;
   }
 

@@ -45,7 +45,7 @@ public final class Caller {
         args,
         // Ignore this thread's connection for an async method, which resumes on another thread.
         !(method instanceof Method cached && ResultKind.of(cached) != ResultKind.BLOCKING)
-            && HeldConnections.onThisThread(),
+            && HeldConnections.anyOnThisThread(),
         TransactionSynchronizationManager.isActualTransactionActive()
             && !TransactionSynchronizationManager.isCurrentTransactionReadOnly(),
         trace);
@@ -82,7 +82,7 @@ public final class Caller {
             || (transaction != null
                 && transaction.isActualTransactionActive()
                 && !transaction.isCurrentTransactionReadOnly()),
-        trace.forSubscriber(context.getOrDefault(CallTrace.CONTEXT_KEY, null)));
+        trace.forSubscriber(context.getOrDefault(CallTrace.OBSERVATION_KEY, null)));
   }
 
   public static Context withoutTransaction(ContextView context) {

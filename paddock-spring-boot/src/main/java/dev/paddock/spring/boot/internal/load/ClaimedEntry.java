@@ -64,7 +64,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent) {
-    holdsLease = ExpectedPut.isStillOpen(id);
+    holdsLease = ExpectedPut.retainIfStorable(id);
     boolean full = storesAtCommit() && ExpectedPut.isDeferredLimitReached();
     putsWithoutLease = full && sharingScope == SharingScope.FLEET;
     sharingScope = holdsLease || full ? SharingScope.CALLER : sharingScope;
@@ -85,7 +85,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   @Override
-  public Store open(OpenLoad load) {
+  public Store prepareStore(OpenLoad load) {
     if (load.isGranted()) {
       return storeUnderGrant(load);
     }
@@ -132,7 +132,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     };
   }
 
-  protected static @Nullable Found<Object> found(Cache.@Nullable ValueWrapper wrapper) {
+  protected static @Nullable Found<Object> toFound(Cache.@Nullable ValueWrapper wrapper) {
     return wrapper == null ? null : new Found<>(wrapper.get());
   }
 

@@ -17,7 +17,7 @@ final class ContendedLocks {
   /** How long a snapshot of lock owners is reused, so that all waiters of a key share one. */
   private static final long SNAPSHOT_TTL_NANOS = 100_000_000L;
 
-  private record Owners(Set<Long> threads, long untilNanos) {}
+  private record Owners(Set<Long> threads, long expiresAtNanos) {}
 
   private static volatile Owners owners = new Owners(Set.of(), System.nanoTime());
 
@@ -25,7 +25,7 @@ final class ContendedLocks {
 
   static boolean areHeldBy(long thread) {
     Owners known = owners;
-    if (known.untilNanos - System.nanoTime() <= 0) {
+    if (known.expiresAtNanos - System.nanoTime() <= 0) {
       known = new Owners(findOwners(), System.nanoTime() + SNAPSHOT_TTL_NANOS);
       owners = known;
     }

@@ -124,7 +124,7 @@ public final class ExpectedPut implements TransactionSynchronization {
 
   /** Returns whether any value that this thread has loaded is waiting for a commit. */
   static boolean anyAwaitsCommit() {
-    return !deferredPuts().isEmpty() || CacheTransaction.deferredFills() > 0;
+    return !deferredPuts().isEmpty() || CacheTransaction.deferredFillCount() > 0;
   }
 
   static boolean isDeferredLimitReached() {
@@ -135,7 +135,7 @@ public final class ExpectedPut implements TransactionSynchronization {
    * Returns whether this thread has loaded the key and can still store it at the commit. Ends a
    * load that can no longer be stored.
    */
-  static boolean isStillOpen(Object id) {
+  static boolean retainIfStorable(Object id) {
     ExpectedPut expected = deferredPuts().get(id);
     boolean open = expected != null && expected.load.grant().isStorable();
     if (expected != null && !open) {

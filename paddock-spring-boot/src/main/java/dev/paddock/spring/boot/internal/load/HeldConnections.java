@@ -15,16 +15,18 @@ final class HeldConnections {
   /** The chain of getters that finds out whether an open-in-view session has a connection. */
   private static final List<Method> IS_CONNECTED_GETTERS = findIsConnectedGetters();
 
-  private static final String JDBC_HOLDER = "org.springframework.jdbc.datasource.ConnectionHolder";
+  private static final String CONNECTION_HOLDER_CLASS =
+      "org.springframework.jdbc.datasource.ConnectionHolder";
 
   private HeldConnections() {}
 
-  static boolean onThisThread() {
+  static boolean anyOnThisThread() {
     if (TransactionSynchronizationManager.isActualTransactionActive()) {
       return true;
     }
     for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-      if (resource.getClass().getName().equals(JDBC_HOLDER) || isConnectedSession(resource)) {
+      if (resource.getClass().getName().equals(CONNECTION_HOLDER_CLASS)
+          || isConnectedSession(resource)) {
         return true;
       }
     }

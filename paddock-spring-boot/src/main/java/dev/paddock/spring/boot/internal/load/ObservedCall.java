@@ -27,8 +27,8 @@ import org.springframework.beans.factory.BeanFactory;
  */
 @SuppressWarnings("try") // Scopes are only opened and closed.
 final class ObservedCall extends CallTrace {
-  private static final String LOAD = "paddock.spring.loader";
-  private static final String WAIT = "paddock.waiter";
+  private static final String LOAD_OBSERVATION = "paddock.spring.loader";
+  private static final String WAIT_OBSERVATION = "paddock.waiter";
 
   private final ObservationRegistry registry;
   private final Tracer tracer;
@@ -40,7 +40,7 @@ final class ObservedCall extends CallTrace {
     this.parent = parent;
   }
 
-  static Supplier<CallTrace> sourceIn(BeanFactory beans) {
+  static Supplier<CallTrace> tracingSupplier(BeanFactory beans) {
     Tracer tracer = beans.getBeanProvider(Tracer.class).getIfUnique();
     ObservationRegistry registry =
         tracer == null || tracer.equals(Tracer.NOOP)
@@ -64,10 +64,10 @@ final class ObservedCall extends CallTrace {
   @Override
   public WaitObserver waitObserver(String cache) {
     return () -> {
-      Span wait = start(WAIT, "wait for ", cache);
+      Span wait = startSpan(WAIT_OBSERVATION, "wait for ", cache);
       return end -> {
         if (wait != null) {
-          stop(wait, end.name().toLowerCase(Locale.ROOT));
+          endSpan(wait, end.name().toLowerCase(Locale.ROOT));
         }
       };
     };
@@ -75,19 +75,19 @@ final class ObservedCall extends CallTrace {
 
   @Override
   public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
-    Span span = start(LOAD, "load ", cache);
+    Span span = startSpan(LOAD_OBSERVATION, "load ", cache);
     if (span == null) {
       return method.run();
     }
     T value = run(span, method);
-    stop(span, "loaded");
+    endSpan(span, "loaded");
     return value;
   }
 
   @Override
   public CompletableFuture<@Nullable Object> loadAsync(
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
-    Span span = start(LOAD, "load ", cache);
+    Span span = startSpan(LOAD_OBSERVATION, "load ", cache);
     if (span == null) {
       return method.get();
     }
@@ -95,7 +95,7 @@ final class ObservedCall extends CallTrace {
         .whenComplete(
             (value, failure) -> {
               if (failure == null) {
-                stop(span, "loaded");
+                endSpan(span, "loaded");
               } else {
                 fail(span, failure);
               }
@@ -103,7 +103,7 @@ final class ObservedCall extends CallTrace {
   }
 
   /** Starts a span. Returns null if there is no parent span, or the registry rejects the name. */
-  private @Nullable Span start(String name, String verb, String cache) {
+  private @Nullable Span startSpan(String name, String verb, String cache) {
     if (parent == null || Observation.createNotStarted(name, registry).isNoop()) {
       return null;
     }
@@ -123,13 +123,13 @@ final class ObservedCall extends CallTrace {
   private static void fail(Span span, Throwable failure) {
     Throwable cause = SharedLoad.unwrapFailure(Completions.unwrap(failure));
     if (cause instanceof CancellationException) {
-      stop(span, "cancelled");
+      endSpan(span, "cancelled");
     } else {
-      stop(span.error(cause), "failed");
+      endSpan(span.error(cause), "failed");
     }
   }
 
-  private static void stop(Span span, String end) {
+  private static void endSpan(Span span, String end) {
     span.tag("end", end).end();
   }
 }

@@ -51,5 +51,5 @@ public interface ProtectedEntry {
   }
 
   /** Prepares to store a load's result. It is called on the thread that will run the method. */
-  Store open(OpenLoad load);
+  Store prepareStore(OpenLoad load);
 }

@@ -60,7 +60,7 @@ public final class SharedLoad {
     }
     return entry.get(
         load -> {
-          ProtectedEntry.Store store = open(load);
+          ProtectedEntry.Store store = prepareStore(load);
           Object value;
           try {
             value = load.<@Nullable Object, RuntimeException>run(() -> method.apply(load));
@@ -91,26 +91,26 @@ public final class SharedLoad {
       Method<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> cancelled) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      return Workers.start(() -> method.apply(parent))
+      return Workers.startCatching(() -> method.apply(parent))
           .thenApply(value -> deferToOuterLoad(outer, value));
     }
-    return Workers.start(
+    return Workers.startCatching(
         () -> entry.retrieve(load -> start(load, method), this::claimant, parent, cancelled));
   }
 
   private CompletableFuture<@Nullable Object> start(
       OpenLoad load, Method<CompletableFuture<@Nullable Object>> method) {
-    ProtectedEntry.Store store = open(load);
+    ProtectedEntry.Store store = prepareStore(load);
     CompletableFuture<@Nullable Object> result =
-        Workers.start(() -> load.run(() -> method.apply(load)));
+        Workers.startCatching(() -> load.run(() -> method.apply(load)));
     return result
         .handle((value, failure) -> finishAndStore(load, store, value, failure != null))
         .thenCompose(written -> written.thenCompose(done -> result));
   }
 
-  private ProtectedEntry.Store open(OpenLoad load) {
+  private ProtectedEntry.Store prepareStore(OpenLoad load) {
     ownLoad = load;
-    return entry.open(load);
+    return entry.prepareStore(load);
   }
 
   private CompletionStage<?> finishAndStore(

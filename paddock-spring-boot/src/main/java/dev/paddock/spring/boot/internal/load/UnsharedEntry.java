@@ -17,20 +17,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A key whose load cannot be shared, for example during a Redis outage. Each caller runs the method
- * within the load limit, and then runs Spring's put if {@link #stores} is true.
+ * within the load limit, and then runs Spring's put if {@link #storesResult} is true.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
-public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Object id)
+public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult, Object id)
     implements ProtectedEntry {
-  public UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores) {
-    this(engine, stores, new Object());
+  public UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult) {
+    this(engine, storesResult, new Object());
   }
 
   /** Runs a method on this thread within a cache's load limit. */
   @SuppressWarnings("NullAway") // The result is null only if the method returns null.
   public static <T extends @Nullable Object> T call(
       dev.paddock.Cache<?, ?> engine, Supplier<T> method) {
-    Supplier<Claimant> caller = () -> new Claimant(null, HeldConnections.onThisThread(), 0, true);
+    Supplier<Claimant> caller =
+        () -> new Claimant(null, HeldConnections.anyOnThisThread(), 0, true);
     return engine.configuration().loadLimit() == null
         ? method.get()
         : new ClaimLoop<T>(new UnsharedKey<>(engine, method), caller, OpenLoad.current(), null)
@@ -72,17 +73,17 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
 
   @Override
   public void putWithoutLease(Runnable put) {
-    if (stores) {
+    if (storesResult) {
       put.run();
     }
   }
 
   /** Releases the load permit before the put, because the put may block until it times out. */
   @Override
-  public Store open(OpenLoad load) {
+  public Store prepareStore(OpenLoad load) {
     return put -> {
       load.skip();
-      if (stores) {
+      if (storesResult) {
         put.run();
       }
       return completedFuture(true);

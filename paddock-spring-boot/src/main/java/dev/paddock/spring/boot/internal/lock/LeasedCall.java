@@ -54,7 +54,7 @@ final class LeasedCall {
   }
 
   @Nullable Object proceed() throws Throwable {
-    if (CacheTransaction.mayWrite()) {
+    if (CacheTransaction.isReadWrite()) {
       onJoinedTransaction();
     }
     LeasedScopes.Scope scope = LeasedScopes.enter(leases);

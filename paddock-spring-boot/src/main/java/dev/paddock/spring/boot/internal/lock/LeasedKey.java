@@ -142,36 +142,36 @@ public final class LeasedKey {
     if (value == null) {
       throw new IllegalArgumentException("key " + expression.getExpressionString() + " is null");
     }
-    return text(value);
+    return formatKey(value);
   }
 
   /** Formats a key with {@code toString()}, but expands arrays and sorts sets and maps. */
-  public static String text(@Nullable Object value) {
+  public static String formatKey(@Nullable Object value) {
     if (value == null) {
       return "null";
     }
     if (value.getClass().isArray()) {
-      return text(Arrays.asList(ObjectUtils.toObjectArray(value)));
+      return formatKey(Arrays.asList(ObjectUtils.toObjectArray(value)));
     }
     if (value instanceof Collection<?> items) {
-      Stream<String> parts = items.stream().map(LeasedKey::text);
+      Stream<String> parts = items.stream().map(LeasedKey::formatKey);
       return (value instanceof Set<?> ? parts.sorted() : parts).toList().toString();
     }
     if (value instanceof Map.Entry<?, ?> entry
         && value.toString().equals(entry.getKey() + "=" + entry.getValue())) {
-      return text(entry.getKey()) + "=" + text(entry.getValue());
+      return formatKey(entry.getKey()) + "=" + formatKey(entry.getValue());
     }
     if (value instanceof Map<?, ?> map) {
       return map.entrySet().stream()
-          .map(entry -> text(entry.getKey()) + "=" + text(entry.getValue()))
+          .map(entry -> formatKey(entry.getKey()) + "=" + formatKey(entry.getValue()))
           .sorted()
           .collect(Collectors.joining(", ", "{", "}"));
     }
     if (value instanceof Optional<?> optional) {
-      return optional.map(LeasedKey::text).toString();
+      return optional.map(LeasedKey::formatKey).toString();
     }
     if (value instanceof Record && recordText(value, String::valueOf).equals(value.toString())) {
-      return recordText(value, LeasedKey::text);
+      return recordText(value, LeasedKey::formatKey);
     }
     requireToString(value.getClass());
     return value.toString();
@@ -200,25 +200,25 @@ public final class LeasedKey {
         @Nullable Object value, @Nullable TypeDescriptor source, TypeDescriptor target) {
       if (value != null && target.getType() == String.class) {
         if (value instanceof Set<?> set) {
-          return set.stream().map(LeasedKey::text).sorted().collect(Collectors.joining(","));
+          return set.stream().map(LeasedKey::formatKey).sorted().collect(Collectors.joining(","));
         }
         if (!super.canConvert(source, target)) {
-          return text(value);
+          return formatKey(value);
         }
         if (value instanceof Collection<?> items) {
-          return items.stream().map(this::operand).collect(Collectors.joining(","));
+          return items.stream().map(this::formatOperand).collect(Collectors.joining(","));
         }
         if (value instanceof Object[] items) {
-          return operand(Arrays.asList(items));
+          return formatOperand(Arrays.asList(items));
         }
         if (value instanceof Optional<?> optional && optional.isPresent()) {
-          return operand(optional.get());
+          return formatOperand(optional.get());
         }
       }
       return super.convertValue(value, source, target);
     }
 
-    private String operand(@Nullable Object value) {
+    private String formatOperand(@Nullable Object value) {
       return String.valueOf(
           convertValue(
               value, TypeDescriptor.forObject(value), TypeDescriptor.valueOf(String.class)));

@@ -35,7 +35,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
   private final Supplier<LeaseLock> lockBean;
   private final Supplier<@Nullable DefaultLock> defaultLock;
   private final Supplier<PaddockProperties> properties;
-  private final UnaryOperator<@Nullable String> placeholders;
+  private final UnaryOperator<@Nullable String> placeholderResolver;
   private final Set<LeasedCall> runningCalls = ConcurrentHashMap.newKeySet();
   private final Map<MethodClassKey, Optional<LeasedMethod>> methodCache = new ConcurrentHashMap<>();
 
@@ -48,12 +48,12 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
       Supplier<LeaseLock> lock,
       Supplier<@Nullable DefaultLock> defaultLock,
       Supplier<PaddockProperties> properties,
-      UnaryOperator<@Nullable String> placeholders) {
+      UnaryOperator<@Nullable String> placeholderResolver) {
     // Memoize the beans, because lookups fail while the context shuts down.
     this.lockBean = Beans.memoize(lock);
     this.defaultLock = defaultLock;
     this.properties = Beans.memoize(properties);
-    this.placeholders = placeholders;
+    this.placeholderResolver = placeholderResolver;
   }
 
   @Override
@@ -105,7 +105,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
           method,
           target,
           settings,
-          text -> Objects.requireNonNullElse(placeholders.apply(text), ""));
+          text -> Objects.requireNonNullElse(placeholderResolver.apply(text), ""));
     } catch (RuntimeException e) {
       throw new IllegalStateException(LeasedMethod.describe(method) + e.getMessage(), e);
     }

@@ -77,8 +77,8 @@ public final class LeasedProxyCheck
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    if (interceptor(bean) != null) {
-      check(bean);
+    if (findInterceptor(bean) != null) {
+      checkLeasedMethods(bean);
     }
     return bean;
   }
@@ -88,8 +88,8 @@ public final class LeasedProxyCheck
   public void afterSingletonsInstantiated() {
     for (String name : beans.getSingletonNames()) {
       Object bean = beans.getSingleton(name);
-      if (bean != null && (interceptor(bean) != null || earlyBeanNames.contains(name))) {
-        check(bean);
+      if (bean != null && (findInterceptor(bean) != null || earlyBeanNames.contains(name))) {
+        checkLeasedMethods(bean);
       }
     }
   }
@@ -127,7 +127,7 @@ public final class LeasedProxyCheck
         .isPresent("jakarta.annotation." + simpleName);
   }
 
-  private void check(Object bean) {
+  private void checkLeasedMethods(Object bean) {
     Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
     for (Method method : methodsByClass.computeIfAbsent(type, LeasedProxyCheck::leasedMethods)) {
       int modifiers = method.getModifiers();
@@ -139,7 +139,7 @@ public final class LeasedProxyCheck
                 + "a proxy cannot intercept a private, static or final method; make it public and"
                 + " overridable (open, in Kotlin)");
       }
-      LeasedMethods interceptor = interceptor(bean);
+      LeasedMethods interceptor = findInterceptor(bean);
       if (interceptor == null) {
         throw new IllegalStateException(
             LeasedMethod.describe(method)
@@ -160,7 +160,7 @@ public final class LeasedProxyCheck
         : List.of();
   }
 
-  static @Nullable LeasedMethods interceptor(@Nullable Object bean) {
+  static @Nullable LeasedMethods findInterceptor(@Nullable Object bean) {
     for (Object layer = bean;
         layer instanceof Advised proxy;
         layer = AopProxyUtils.getSingletonTarget(layer)) {

@@ -89,7 +89,7 @@ public final class LeasedShutdown
       }
     }
     for (String name : names) {
-      LeasedMethods interceptor = LeasedProxyCheck.interceptor(beans.getSingleton(name));
+      LeasedMethods interceptor = LeasedProxyCheck.findInterceptor(beans.getSingleton(name));
       if (interceptor != null) {
         methods = interceptor;
         beans.registerDependentBean(beanName, name);

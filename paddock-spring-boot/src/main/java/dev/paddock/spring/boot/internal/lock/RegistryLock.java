@@ -287,7 +287,7 @@ public class RegistryLock implements Lock {
         return;
       }
       if (thread.isAlive()) {
-        ownerCheck = Timers.after(OWNER_CHECK_INTERVAL, this::checkOwner);
+        ownerCheck = Timers.schedule(OWNER_CHECK_INTERVAL, this::checkOwner);
         return;
       }
       end();

@@ -48,7 +48,7 @@ final class RetryingAcquisition {
 
   /** Acquires without holding a thread. Cancelling the future stops the wait and the retries. */
   CompletableFuture<Optional<Lease>> acquireAsync() {
-    track(lock.tryAcquireAsync(name, options), null);
+    completeOrRetry(lock.tryAcquireAsync(name, options), null);
     var unused = result.whenComplete((lease, error) -> currentAttempt.cancel(false));
     return result;
   }
@@ -58,13 +58,14 @@ final class RetryingAcquisition {
       return;
     }
     try {
-      track(lock.tryAcquireAsync(name, withRemainingWait()), Thread.currentThread());
+      completeOrRetry(lock.tryAcquireAsync(name, withRemainingWait()), Thread.currentThread());
     } catch (RuntimeException e) {
-      track(CompletableFuture.failedFuture(e), Thread.currentThread());
+      completeOrRetry(CompletableFuture.failedFuture(e), Thread.currentThread());
     }
   }
 
-  private void track(CompletableFuture<Optional<Lease>> attempt, @Nullable Thread timerThread) {
+  private void completeOrRetry(
+      CompletableFuture<Optional<Lease>> attempt, @Nullable Thread timerThread) {
     currentAttempt = attempt;
     if (result.isDone()) {
       attempt.cancel(false);
@@ -73,7 +74,7 @@ final class RetryingAcquisition {
         attempt.whenComplete(
             (lease, error) -> {
               if (retry.canRetry(error)) {
-                var unusedTimer = Timers.after(StoreRetry.RETRY_DELAY, this::retryAsync);
+                var unusedTimer = Timers.schedule(StoreRetry.RETRY_DELAY, this::retryAsync);
               } else if (Thread.currentThread().equals(timerThread)) {
                 // Leave the JDK's timer thread, because the application's callbacks may block.
                 result.defaultExecutor().execute(() -> complete(lease, error));

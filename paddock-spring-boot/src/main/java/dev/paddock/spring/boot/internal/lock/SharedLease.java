@@ -78,7 +78,7 @@ public final class SharedLease implements WorkScope.Sharing {
   boolean tryNest(Supplier<? extends RuntimeException> lost) {
     // Check validity first, so that a concurrent release is not mistaken for a loss.
     if (lease.isValid()) {
-      return join();
+      return tryAddUser();
     }
     if (isInUse()) {
       throw lost.get();
@@ -86,7 +86,7 @@ public final class SharedLease implements WorkScope.Sharing {
     return false;
   }
 
-  private synchronized boolean join() {
+  private synchronized boolean tryAddUser() {
     if (userCount <= 0) {
       return false;
     }

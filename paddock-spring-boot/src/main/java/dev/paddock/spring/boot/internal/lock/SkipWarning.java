@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 final class SkipWarning {
   private final Consumer<String> log;
   private final LongSupplier nanoClock;
-  private final AtomicLong skipped = new AtomicLong();
+  private final AtomicLong skippedCalls = new AtomicLong();
   private final AtomicLong nextWarningNanos;
 
   SkipWarning(Consumer<String> log, LongSupplier nanoClock) {
@@ -23,7 +23,7 @@ final class SkipWarning {
   }
 
   void onSkip() {
-    long count = skipped.incrementAndGet();
+    long count = skippedCalls.incrementAndGet();
     long now = nanoClock.getAsLong();
     long due = nextWarningNanos.get();
     if (now - due >= 0 && nextWarningNanos.compareAndSet(due, now + TimeUnit.MINUTES.toNanos(1))) {

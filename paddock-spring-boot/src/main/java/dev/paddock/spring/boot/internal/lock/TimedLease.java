@@ -88,7 +88,7 @@ public final class TimedLease {
     }
     cancelTimer();
     endNanos = nanos;
-    timer = Timers.after(Duration.ofNanos(nanos - System.nanoTime()), this::expire);
+    timer = Timers.schedule(Duration.ofNanos(nanos - System.nanoTime()), this::expire);
     return true;
   }
 

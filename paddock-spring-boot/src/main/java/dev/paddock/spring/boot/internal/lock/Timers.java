@@ -14,7 +14,7 @@ final class Timers {
   private Timers() {}
 
   /** Runs a task after a delay. The task must not block. Cancelling the result cancels the task. */
-  static Future<?> after(Duration delay, Runnable task) {
+  static Future<?> schedule(Duration delay, Runnable task) {
     CompletableFuture<Boolean> timer = new CompletableFuture<>();
     var unused = timer.thenRun(task);
     return timer.completeOnTimeout(true, delay.toNanos(), TimeUnit.NANOSECONDS);

@@ -25,7 +25,7 @@ public final class CacheInitializer implements SmartInitializingSingleton {
 
   @Override
   public void afterSingletonsInstantiated() {
-    methods.caches().forEach(manager::getCache);
+    methods.cacheNames().forEach(manager::getCache);
     Binder.get(environment)
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))
         .ifBound(names -> names.forEach(manager::getCache));

@@ -20,8 +20,8 @@ final class CacheLoad {
   private final ValueTypes types;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
   private final Supplier<@Nullable StalenessCheck> stalenessChecks;
-  private volatile @Nullable Object original;
-  private volatile @Nullable Object givenToEngine;
+  private volatile @Nullable Object originalResult;
+  private volatile @Nullable Object resultForEngine;
 
   CacheLoad(
       ValueTypes types,
@@ -45,8 +45,8 @@ final class CacheLoad {
     StalenessCheck check = stalenessChecks.get();
     if (check != null && !check.isCurrent().join()) {
       context.skipCaching();
-      original = value;
-      givenToEngine = this;
+      originalResult = value;
+      resultForEngine = this;
       return this;
     }
     Duration ttl = timeToLive.apply(value);
@@ -61,8 +61,8 @@ final class CacheLoad {
       context.skipCaching();
       copy = this;
     }
-    original = value;
-    givenToEngine = copy;
+    originalResult = value;
+    resultForEngine = copy;
     return copy;
   }
 
@@ -73,6 +73,6 @@ final class CacheLoad {
 
   /** Returns the loader's original if this caller loaded the answer, else applies {@code copy}. */
   @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
-    return answer != null && answer == givenToEngine ? original : copy.apply(answer);
+    return answer != null && answer == resultForEngine ? originalResult : copy.apply(answer);
   }
 }

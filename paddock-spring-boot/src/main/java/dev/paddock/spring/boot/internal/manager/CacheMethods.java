@@ -35,7 +35,7 @@ public final class CacheMethods {
     return types.computeIfAbsent(cache, ValueTypes::new);
   }
 
-  Set<String> caches() {
+  Set<String> cacheNames() {
     return Set.copyOf(types.keySet());
   }
 

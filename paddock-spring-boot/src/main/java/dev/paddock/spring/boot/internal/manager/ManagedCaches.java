@@ -111,7 +111,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     if (own != null) {
       declareTypes(name, own, types);
     }
-    types.open(codecs, schemaVersion(name), classLoader, packages);
+    types.configure(codecs, schemaVersion(name), classLoader, packages);
     CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
     CacheOptions.apply(name, properties, builder);
     // Run the customizers outside computeIfAbsent, because they may look up beans.
@@ -153,7 +153,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     Coordinator.of(cache)
         .configureOverload(
             CacheOptions.overloadExceptions(name, properties),
-            () -> LoadLimits.settingForOverload(name));
+            () -> LoadLimits.suggestPropertiesForOverload(name));
     if (hasDataSource) {
       Coordinator.of(cache).reservePermits();
     }
@@ -174,7 +174,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
             && cache.configuration().loader() == null
             && cache.configuration().bulkLoader() == null;
     if (tagged) {
-      cache = PrefixTagging.around(cache, keys);
+      cache = PrefixTagging.wrap(cache, keys);
     }
     SpringCache.Policy policy =
         new SpringCache.Policy(

@@ -41,7 +41,7 @@ public final class NativeEntry implements ProtectedEntry {
     this.cache = cache;
     this.engine = engine;
     this.key = key;
-    this.id = id(engine, cache instanceof SpringCache own ? own.bind(key) : key);
+    this.id = id(engine, cache instanceof SpringCache own ? own.bindPrefix(key) : key);
     this.errorHandler = errorHandler;
     this.retriever = loader -> cache.retrieve(key, loader);
   }
@@ -140,7 +140,7 @@ public final class NativeEntry implements ProtectedEntry {
 
   /** Ignores Spring's put, because the engine stores the loader's result itself. */
   @Override
-  public Store open(OpenLoad load) {
+  public Store prepareStore(OpenLoad load) {
     return new Store() {
       @Override
       public CompletableFuture<?> put(Runnable put) {

@@ -29,7 +29,7 @@ final class PrefixTagging implements InvocationHandler {
     this.keys = keys;
   }
 
-  static Cache<Object, Object> around(Cache<Object, Object> target, PrefixedKeys keys) {
+  static Cache<Object, Object> wrap(Cache<Object, Object> target, PrefixedKeys keys) {
     return (Cache<Object, Object>)
         Proxy.newProxyInstance(
             Cache.class.getClassLoader(),

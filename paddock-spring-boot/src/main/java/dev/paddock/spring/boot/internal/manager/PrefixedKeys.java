@@ -59,7 +59,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
   }
 
   private byte[] format(@Nullable String prefix, Object key) {
-    byte[] text = text(key);
+    byte[] text = formatUnprefixed(key);
     if (prefix == null) {
       return text;
     }
@@ -67,7 +67,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
     return ByteBuffer.allocate(head.length + text.length).put(head).put(text).array();
   }
 
-  private byte[] text(Object key) {
+  private byte[] formatUnprefixed(Object key) {
     try {
       return SpringKeys.INSTANCE.format(convert(key));
     } catch (IllegalArgumentException e) {

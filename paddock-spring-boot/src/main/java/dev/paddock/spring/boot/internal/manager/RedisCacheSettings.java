@@ -30,7 +30,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
       List.of(
           "org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCustomizer",
           "org.springframework.boot.autoconfigure.cache.RedisCacheManagerBuilderCustomizer");
-  private static final String PREFIX = "spring.cache.redis.";
+  private static final String PROPERTY_PREFIX = "spring.cache.redis.";
   private static final List<String> PROPERTIES =
       List.of(
           "time-to-live", "key-prefix", "use-key-prefix", "cache-null-values", "enable-statistics");
@@ -61,11 +61,13 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
   }
 
   /** Names the properties and beans with which the application configures Spring Boot's manager. */
-  static List<String> sources(ListableBeanFactory beans, Environment environment) {
+  static List<String> configurationSources(ListableBeanFactory beans, Environment environment) {
     List<String> sources = new ArrayList<>();
     Binder binder = Binder.get(environment);
     for (String name : PROPERTIES) {
-      binder.bind(PREFIX + name, String.class).ifBound(value -> sources.add(PREFIX + name));
+      binder
+          .bind(PROPERTY_PREFIX + name, String.class)
+          .ifBound(value -> sources.add(PROPERTY_PREFIX + name));
     }
     ClassLoader loader = RedisCacheSettings.class.getClassLoader();
     Stream.concat(Stream.of(RedisCacheConfiguration.class.getName()), BUILDER_CUSTOMIZERS.stream())
@@ -94,7 +96,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
   }
 
   private static <T> T property(Binder binder, String name, Class<T> type, T otherwise) {
-    return binder.bind(PREFIX + name, type).orElseGet(() -> otherwise);
+    return binder.bind(PROPERTY_PREFIX + name, type).orElseGet(() -> otherwise);
   }
 
   /** Returns whether the application computes the prefix, which may then differ between calls. */

@@ -20,7 +20,7 @@ public final class ReplacedManager {
    */
   public static void warn(
       ListableBeanFactory beans, Environment environment, boolean enablesCaching) {
-    List<String> sources = RedisCacheSettings.sources(beans, environment);
+    List<String> sources = RedisCacheSettings.configurationSources(beans, environment);
     if (sources.isEmpty()) {
       return;
     }

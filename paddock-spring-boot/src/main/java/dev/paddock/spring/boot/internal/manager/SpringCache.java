@@ -110,7 +110,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public @Nullable ValueWrapper get(Object key) {
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     ValueWrapper found = hasDeferredWrite(bound) ? null : readFresh(bound);
     // Report the miss as unprotected, unless the interceptor is reading and will protect the load.
     if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
@@ -144,7 +144,7 @@ public final class SpringCache implements Cache, NativeCaching {
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
     OutboxDeliveries.await();
     if (!mayStore()
-        && !(outbox().checksValues()
+        && !(outbox().checksStaleness()
             && transactionalReads.mayStoreAfterOutboxCheck(cache.configuration()))) {
       ValueWrapper found = get(key);
       if (found != null) {
@@ -162,7 +162,7 @@ public final class SpringCache implements Cache, NativeCaching {
       return value;
     }
     Claimant claimant = Loaders.claimantOf(valueLoader);
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     CacheLoad load = newLoad(key, bound);
     try {
       Object answer =
@@ -174,7 +174,7 @@ public final class SpringCache implements Cache, NativeCaching {
       if (answer instanceof UnstoredResult vetoed) {
         throw new ValueRetrievalException(key, valueLoader, vetoed);
       }
-      return (T) result(load, answer);
+      return (T) resultForCaller(load, answer);
     } catch (RecursiveLoadException e) {
       return loadUnshared(key, valueLoader);
     } catch (LoadFailedException e) {
@@ -200,7 +200,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * Binds a key to the calling thread's prefix. It also disables caching if the policy requires it.
    * That check is here because every read calls this method.
    */
-  Object bind(Object key) {
+  Object bindPrefix(Object key) {
     disableCachingIfRequired();
     return policy.keyBinder.apply(key);
   }
@@ -212,7 +212,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private boolean mayStore() {
-    return !policy.transactionAware || transactionalReads.mayBeStored();
+    return !policy.transactionAware || transactionalReads.mayStoreLoad();
   }
 
   private CacheLoad newLoad(Object key, Object bound) {
@@ -239,7 +239,7 @@ public final class SpringCache implements Cache, NativeCaching {
         : ttl;
   }
 
-  private @Nullable Object result(CacheLoad load, @Nullable Object answer) {
+  private @Nullable Object resultForCaller(CacheLoad load, @Nullable Object answer) {
     return load.resultOf(answer, this::copyIfShared);
   }
 
@@ -289,7 +289,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public @Nullable CompletableFuture<?> retrieve(Object key) {
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     return hasDeferredWrite(bound) ? null : readFreshAsync(bound);
   }
 
@@ -325,7 +325,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   /** Captures the calling thread's prefix and transaction for reads that start later. */
   Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retriever(Object key) {
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     if (mayStore()) {
       return valueLoader ->
           load(bound, newLoad(key, bound), valueLoader, Loaders.claimantOf(valueLoader));
@@ -358,14 +358,14 @@ public final class SpringCache implements Cache, NativeCaching {
                 .thenApply(value -> load.copyForStorage(withoutNullMarker(value), context));
     CompletableFuture<Object> result = new CompletableFuture<>();
     try {
-      relay(
+      forwardOutcome(
           cache.getAsync(bound, new Loaders.Async(loader, claimant), policy.options),
           result,
           answer -> {
             if (answer instanceof UnstoredResult vetoed) {
               result.completeExceptionally(vetoed);
             } else {
-              result.complete(result(load, answer));
+              result.complete(resultForCaller(load, answer));
             }
           });
     } catch (RecursiveLoadException e) {
@@ -377,7 +377,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /** Forwards the source's outcome with failures unwrapped, and propagates cancellation back. */
-  private static void relay(
+  private static void forwardOutcome(
       CompletableFuture<?> source,
       CompletableFuture<Object> result,
       Consumer<@Nullable Object> onValue) {
@@ -438,7 +438,7 @@ public final class SpringCache implements Cache, NativeCaching {
       storeUnlessLoading(key, value);
       return;
     }
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     Object plain = withoutNullMarker(value);
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
@@ -486,7 +486,8 @@ public final class SpringCache implements Cache, NativeCaching {
         && !OutboxRecorder.NONE.equals(outbox())
         && CacheTransaction.isActive()) {
       CacheTransaction.getOrRegister()
-          .afterCommit(cacheAndPrefixId(), key == null ? null : formattedKey(bind(key)), () -> {});
+          .afterCommit(
+              cacheAndPrefixId(), key == null ? null : formattedKey(bindPrefix(key)), () -> {});
     }
   }
 
@@ -540,7 +541,7 @@ public final class SpringCache implements Cache, NativeCaching {
       Object key, @Nullable Object value, CallOptions<Object, Object> options) {
     OutboxDeliveries.await();
     AtomicBoolean stored = new AtomicBoolean();
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     StalenessCheck check = outbox().checkOfPutIfAbsent(cache.name(), cache, bound);
     CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> check);
     Object found =
@@ -569,12 +570,12 @@ public final class SpringCache implements Cache, NativeCaching {
     if (defersWrites()) {
       evictAfterCommit(key);
     } else {
-      cache.invalidate(bind(key));
+      cache.invalidate(bindPrefix(key));
     }
   }
 
   private void evictAfterCommit(Object key) {
-    Object bound = bind(key);
+    Object bound = bindPrefix(key);
     CacheTransaction.getOrRegister()
         .afterCommit(
             cacheAndPrefixId(),
@@ -597,13 +598,13 @@ public final class SpringCache implements Cache, NativeCaching {
     if (recordInOutbox(key)) {
       return false;
     }
-    boolean present = readFresh(bind(key)) != null;
+    boolean present = readFresh(bindPrefix(key)) != null;
     if (defersWrites()) {
       evictAfterCommit(key);
-    } else if (!CacheTransaction.mayWrite()) {
-      new KeyRevocation(cache, bind(key)).schedule();
+    } else if (!CacheTransaction.isReadWrite()) {
+      new KeyRevocation(cache, bindPrefix(key)).schedule();
     }
-    cache.invalidate(bind(key));
+    cache.invalidate(bindPrefix(key));
     return present;
   }
 
@@ -669,11 +670,11 @@ public final class SpringCache implements Cache, NativeCaching {
         .recordEviction(
             cache.name(),
             cache,
-            key == null ? null : () -> bind(key),
+            key == null ? null : () -> bindPrefix(key),
             rows -> {
               String tag = policy.prefixTag.get();
               if (key != null) {
-                rows.invalidate(cache, bind(key));
+                rows.invalidate(cache, bindPrefix(key));
               } else if (tag != null) {
                 rows.invalidateTag(cache, tag);
               } else {

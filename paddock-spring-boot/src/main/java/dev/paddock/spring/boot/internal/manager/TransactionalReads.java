@@ -60,7 +60,7 @@ final class TransactionalReads {
             + CacheWarnings.ADOPTION_ADVICE);
   }
 
-  boolean mayBeStored() {
+  boolean mayStoreLoad() {
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       return true;
     }

@@ -49,7 +49,7 @@ final class TypeNames {
   /** Throws {@link IllegalArgumentException} if the text is malformed or names no class. */
   static Type parse(String text, ClassLoader loader) {
     Parser parser = new Parser(text, loader);
-    ResolvableType type = parser.type();
+    ResolvableType type = parser.parseType();
     if (parser.position < text.length()) {
       throw parser.malformed();
     }
@@ -66,7 +66,7 @@ final class TypeNames {
       this.loader = loader;
     }
 
-    ResolvableType type() {
+    ResolvableType parseType() {
       int from = position;
       while (position < text.length() && "<>,".indexOf(text.charAt(position)) < 0) {
         position++;
@@ -76,7 +76,7 @@ final class TypeNames {
       if (position < text.length() && text.charAt(position) == '<') {
         do {
           position++;
-          arguments.add(type());
+          arguments.add(parseType());
         } while (position < text.length() && text.charAt(position) == ',');
         if (position == text.length() || text.charAt(position) != '>') {
           throw malformed();

@@ -105,8 +105,8 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   /** Configures encoding and class loading. Must be called before the cache is used. */
-  void open(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
-    allowedClasses.useApplication(loader, packages);
+  void configure(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
+    allowedClasses.setLoaderAndPackages(loader, packages);
     version = schemaVersion;
     codecs = chosen;
   }
@@ -150,7 +150,7 @@ public final class ValueTypes implements Codec<Object> {
   /** Returns an exact, independent copy, or warns and returns null if the value can't be stored. */
   @Nullable Object snapshot(Object value) {
     try {
-      Object copy = usesJson() ? verifiedCopy(value, tree(value)) : decode(encodeExactly(value));
+      Object copy = usesJson() ? verifiedCopy(value, toTree(value)) : decode(encodeExactly(value));
       snapshots.add(copy);
       return copy;
     } catch (RuntimeException | LinkageError e) {
@@ -168,7 +168,7 @@ public final class ValueTypes implements Codec<Object> {
   Object copy(Object value) {
     try {
       return usesJson()
-          ? TreeReader.read(tree(value), allowedClasses)
+          ? TreeReader.read(toTree(value), allowedClasses)
           : decode(encodeExactly(value));
     } catch (RuntimeException | LinkageError e) {
       return value;
@@ -199,7 +199,7 @@ public final class ValueTypes implements Codec<Object> {
     if (!usesJson()) {
       return encodeWithCustomCodec(value);
     }
-    List<?> tree = tree(value);
+    List<?> tree = toTree(value);
     // Encode a copy, because Jackson calls getters, which could change the caller's object.
     Object copy = verifiedCopy(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
@@ -208,7 +208,7 @@ public final class ValueTypes implements Codec<Object> {
         byte[] payload =
             TreeWriter.hasReferences(tree)
                 ? null
-                : encoding.tryEncode(copy, back -> tree.equals(tree(back)));
+                : encoding.tryEncode(copy, back -> tree.equals(toTree(back)));
         if (payload != null && hasAllFields(payload, tree)) {
           return payload;
         }
@@ -250,7 +250,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  private List<?> tree(Object value) {
+  private List<?> toTree(Object value) {
     return TreeWriter.write(value, allowedClasses::allow);
   }
 

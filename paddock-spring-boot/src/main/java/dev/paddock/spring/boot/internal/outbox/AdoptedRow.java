@@ -50,7 +50,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   private static final byte PUT = 'P';
   private static final byte PATTERN_WITH_KEPT_KEYS = 'S';
   private static final int DIGEST_BYTES = 32;
-  private static final int READ_BATCH = 250;
+  private static final int READ_BATCH_SIZE = 250;
 
   /** Inserts a row that evicts a range. Its delivery skips a key that still holds {@code value}. */
   static void insert(
@@ -90,13 +90,14 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   static AdoptedRow of(byte[] bytes) {
     ByteBuffer payload = ByteBuffer.wrap(bytes);
     byte kind = payload.get();
-    String name = new String(take(payload, payload.getInt()), UTF_8);
+    String name = new String(readBytes(payload, payload.getInt()), UTF_8);
     Map<KeyRange, byte[]> kept = new HashMap<>();
     for (int left = kind == PATTERN_WITH_KEPT_KEYS ? payload.getInt() : 0; left > 0; left--) {
-      kept.put(KeyRange.key(take(payload, payload.getInt())), take(payload, DIGEST_BYTES));
+      kept.put(
+          KeyRange.key(readBytes(payload, payload.getInt())), readBytes(payload, DIGEST_BYTES));
     }
-    byte[] digest = take(payload, kind == PUT ? DIGEST_BYTES : 0);
-    byte[] rest = take(payload, payload.remaining());
+    byte[] digest = readBytes(payload, kind == PUT ? DIGEST_BYTES : 0);
+    byte[] rest = readBytes(payload, payload.remaining());
     KeyRange range = kind == KEY || kind == PUT ? KeyRange.key(rest) : KeyRange.pattern(rest);
     return new AdoptedRow(name, range, kind == PUT ? Map.of(range, digest) : kept);
   }
@@ -122,7 +123,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
     if (range.isPattern()) {
       clear(writers, spare, Set::of);
     } else if (keptDigests.isEmpty() || !holdsKeptValue(spare, range).join()) {
-      writers.deleterOn(spare, cache).evict(range).toCompletableFuture().join();
+      writers.standardWriterDeleter(spare, cache).evict(range).toCompletableFuture().join();
     }
   }
 
@@ -131,7 +132,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
    * those keys are determined, so that no earlier load can still overwrite them.
    */
   private void clear(StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
-    Deleter deleter = writers.deleterOn(route, cache);
+    Deleter deleter = writers.standardWriterDeleter(route, cache);
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
     Set<KeyRange> spared = sparing.get();
     Deleter.Sweep sweep =
@@ -149,7 +150,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
     Set<KeyRange> intactKeys = new HashSet<>();
     for (Iterator<KeyRange> keys = keptDigests.keySet().iterator(); keys.hasNext(); ) {
       Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();
-      while (keys.hasNext() && reads.size() < READ_BATCH) {
+      while (keys.hasNext() && reads.size() < READ_BATCH_SIZE) {
         KeyRange key = keys.next();
         Writes.Pending pending = writes.cache().writes().pending(key.bytes());
         if (pending == null || pending.settled().join()) {
@@ -177,7 +178,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
     return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
   }
 
-  private static byte[] take(ByteBuffer payload, int length) {
+  private static byte[] readBytes(ByteBuffer payload, int length) {
     ByteBuffer part = payload.slice(payload.position(), length);
     payload.position(payload.position() + length);
     return ByteUtils.getBytes(part);

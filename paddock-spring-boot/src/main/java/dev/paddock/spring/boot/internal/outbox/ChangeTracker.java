@@ -42,7 +42,7 @@ final class ChangeTracker {
 
   private final Invalidator invalidator;
   private final ChangeLog log;
-  private final boolean cluster;
+  private final boolean mayBeCluster;
 
   /**
    * Deletes the keys of adopted caches, or is null for Paddock's own manager. Adopted caches may
@@ -52,9 +52,9 @@ final class ChangeTracker {
 
   ChangeTracker(Paddock paddock, @Nullable KeyDeleter adoptedDeleter) {
     this.invalidator = paddock.invalidator();
-    this.cluster =
+    this.mayBeCluster =
         adoptedDeleter != null && FactoryStores.mayBeCluster(adoptedDeleter.route.factory());
-    this.log = ChangeLog.open(paddock, cluster, RedisDeleter::refusesScripts);
+    this.log = ChangeLog.open(paddock, mayBeCluster, RedisDeleter::refusesScripts);
     this.adoptedDeleter = adoptedDeleter;
   }
 
@@ -63,7 +63,7 @@ final class ChangeTracker {
   }
 
   /** Creates the change log and finds out whether Redis permits it, before any value is checked. */
-  void prepare() {
+  void initializeLog() {
     Workers.awaitQuietly(keepLogAlive(), START_WAIT);
   }
 
@@ -105,7 +105,7 @@ final class ChangeTracker {
     // If a cluster's change log is unavailable, a shard may be down. Avoid evict() then, because it
     // also revokes the separate lease that custom writers use, which may be on that shard.
     CompletionStage<?> evicted =
-        cluster && !log.isAvailable()
+        mayBeCluster && !log.isAvailable()
             ? adoptedDeleter
                 .revoke(List.of(key))
                 .thenCompose(done -> adoptedDeleter.delete(key.bytes(), null))
@@ -135,7 +135,7 @@ final class ChangeTracker {
    * @param sinceNanos the earliest {@link System#nanoTime} at which the value may have been read
    * @param writer the ID of the thread whose commits do not outdate the value
    */
-  StalenessCheck check(
+  StalenessCheck newCheck(
       String name,
       Cache<Object, ?> engine,
       Object key,

@@ -37,11 +37,12 @@ record Database(
   /** Returns the data sources by label, with each routing data source replaced by its targets. */
   static Map<String, DataSource> targets(Map<String, DataSource> sources) {
     Map<String, DataSource> targets = new LinkedHashMap<>();
-    sources.forEach((label, source) -> collect(label, source, targets));
+    sources.forEach((label, source) -> collectTargets(label, source, targets));
     return targets;
   }
 
-  private static void collect(String label, DataSource source, Map<String, DataSource> targets) {
+  private static void collectTargets(
+      String label, DataSource source, Map<String, DataSource> targets) {
     DataSource inner = source;
     while (inner instanceof DelegatingDataSource proxy) {
       inner = proxy.getTargetDataSource();
@@ -50,12 +51,12 @@ record Database(
     if (inner instanceof AbstractRoutingDataSource routing) {
       DataSource standard = routing.getResolvedDefaultDataSource();
       if (standard != null) {
-        collect(label, standard, targets);
+        collectTargets(label, standard, targets);
       }
       try {
         routing
             .getResolvedDataSources()
-            .forEach((key, target) -> collect(label + "." + key, target, targets));
+            .forEach((key, target) -> collectTargets(label + "." + key, target, targets));
       } catch (IllegalStateException notResolved) {
         // This subclass resolves its targets itself, so treat it as a single database.
       }
@@ -80,7 +81,7 @@ record Database(
           }
         }
         String home = schemaOf(connection);
-        if (schemas.size() == 1 && !schemas.contains(home) && resolves(connection, table)) {
+        if (schemas.size() == 1 && !schemas.contains(home) && canResolveTable(connection, table)) {
           home = schemas.iterator().next();
         }
         return new Database(label, source, urlOf(connection), userOf(connection), home, schemas);
@@ -91,7 +92,7 @@ record Database(
   }
 
   /** Returns whether the database finds the table, for example on PostgreSQL's search path. */
-  private static boolean resolves(Connection connection, String table) {
+  private static boolean canResolveTable(Connection connection, String table) {
     try (PreparedStatement query =
         connection.prepareStatement("SELECT 1 FROM " + table + " WHERE 1 = 0")) {
       return query.execute();
@@ -113,7 +114,7 @@ record Database(
    * Returns whether both may be the same database, because their URLs differ at most in their query
    * parameters.
    */
-  boolean mayEqual(Database other) {
+  boolean mayBeSameAs(Database other) {
     return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);
   }
 

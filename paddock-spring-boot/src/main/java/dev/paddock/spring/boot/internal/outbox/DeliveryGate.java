@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 final class DeliveryGate {
   private static final Duration STOP_WAIT = Duration.ofSeconds(1);
 
-  private final Map<Object, CompletableFuture<?>> running = new ConcurrentHashMap<>();
+  private final Map<Object, CompletableFuture<?>> runningBatches = new ConcurrentHashMap<>();
   private volatile boolean stopped;
 
   CompletableFuture<Integer> runUnlessStopped(Supplier<CompletableFuture<Integer>> batch) {
@@ -24,8 +24,8 @@ final class DeliveryGate {
     }
     CompletableFuture<Integer> confirmed = batch.get();
     Object id = new Object();
-    running.put(id, confirmed);
-    return confirmed.whenComplete((count, failure) -> running.remove(id));
+    runningBatches.put(id, confirmed);
+    return confirmed.whenComplete((count, failure) -> runningBatches.remove(id));
   }
 
   boolean isStopped() {
@@ -39,6 +39,7 @@ final class DeliveryGate {
   void stop() {
     stopped = true;
     Workers.awaitQuietly(
-        CompletableFuture.allOf(running.values().toArray(CompletableFuture[]::new)), STOP_WAIT);
+        CompletableFuture.allOf(runningBatches.values().toArray(CompletableFuture[]::new)),
+        STOP_WAIT);
   }
 }

@@ -54,7 +54,9 @@ final class EngineDelivery implements DeliveryRoute {
 
   @Override
   public CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
-    return scriptless == null ? byInvalidator : scriptless.generation(byInvalidator);
+    return scriptless == null
+        ? byInvalidator
+        : scriptless.generationWithInfoFallback(byInvalidator);
   }
 
   @Override

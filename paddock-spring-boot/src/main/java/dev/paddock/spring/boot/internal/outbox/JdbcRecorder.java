@@ -71,7 +71,7 @@ final class JdbcRecorder implements OutboxRecorder {
       String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
     boolean inserted = insert(row);
     boolean early = WriteIntent.current() == WriteIntent.RECORD;
-    if (inserted != early || !checksValues()) {
+    if (inserted != early || !checksStaleness()) {
       return;
     }
     ByteBuffer subject = changeTracker.subjectOf(name, engine, key == null ? null : key.get());
@@ -115,7 +115,7 @@ final class JdbcRecorder implements OutboxRecorder {
           reason = UNWRITABLE_TABLE_REASON;
         }
       } catch (SQLException e) {
-        throw rows.fail(e);
+        throw rows.preventCommit(e);
       }
     }
     if (!inserted && !readOnly && OutboxRows.current() != null) {
@@ -148,22 +148,22 @@ final class JdbcRecorder implements OutboxRecorder {
   }
 
   @Override
-  public boolean checksValues() {
+  public boolean checksStaleness() {
     return changeTracker.isAvailable() && !relays.isClosed();
   }
 
   @Override
   public @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
-    Long began = checksValues() ? TransactionStart.earliestStartNanos(startNanos, true) : null;
+    Long began = checksStaleness() ? TransactionStart.earliestStartNanos(startNanos, true) : null;
     return began == null
         ? null
-        : changeTracker.check(name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
+        : changeTracker.newCheck(name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
   }
 
   @Override
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   public @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
-    if (!checksValues()) {
+    if (!checksStaleness()) {
       return null;
     }
     WriteIntent intent = WriteIntent.current();
@@ -180,7 +180,7 @@ final class JdbcRecorder implements OutboxRecorder {
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER
             : (call == null ? Thread.currentThread() : call.thread).getId();
-    return changeTracker.check(
+    return changeTracker.newCheck(
         name, engine, key, began == null ? System.nanoTime() : began, writer, began != null);
   }
 }

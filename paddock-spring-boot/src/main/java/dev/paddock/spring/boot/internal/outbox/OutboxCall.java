@@ -64,7 +64,7 @@ final class OutboxCall {
         @Override
         public void runCachePut(CachedCall call, Cache cache, Object key, Runnable put) {
           OutboxRows rows = OutboxRows.current();
-          int before = rows == null ? 0 : rows.count();
+          int before = rows == null ? 0 : rows.rowCount();
           OutboxCall outer = CURRENT_PUT_OWNER.get();
           CURRENT_PUT_OWNER.set((OutboxCall) call.observerState());
           try {
@@ -72,7 +72,7 @@ final class OutboxCall {
           } finally {
             CURRENT_PUT_OWNER.set(outer);
           }
-          if (rows != null && rows.count() == before) {
+          if (rows != null && rows.rowCount() == before) {
             // Record the outbox row here, because a transaction-aware cache has deferred the put.
             record(cache, key);
           }
@@ -100,7 +100,7 @@ final class OutboxCall {
   }
 
   private static @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
-    OutboxRows.awaitDeliveriesIfReleased();
+    OutboxRows.awaitDeliveriesIfNoConnectionHeld();
     OutboxCall frame = new OutboxCall(call);
     CURRENT.set(frame);
     call.observerState(frame);
@@ -119,7 +119,7 @@ final class OutboxCall {
       if (frame.refill != null) {
         frame.refill.runDeferredClears();
       }
-      OutboxRows.awaitDeliveriesIfReleased();
+      OutboxRows.awaitDeliveriesIfNoConnectionHeld();
     }
   }
 
@@ -143,7 +143,7 @@ final class OutboxCall {
   static List<Refill> refills() {
     List<Refill> refills = new ArrayList<>(0);
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
-      Refill refill = frame.refill();
+      Refill refill = frame.getOrCreateRefill();
       if (refill != null) {
         refills.add(refill);
       }
@@ -151,7 +151,7 @@ final class OutboxCall {
     return refills;
   }
 
-  private @Nullable Refill refill() {
+  private @Nullable Refill getOrCreateRefill() {
     if (refill == null && call.operations().stream().anyMatch(OutboxCall::clearsFirst)) {
       refill = new Refill();
     }
@@ -167,7 +167,7 @@ final class OutboxCall {
   /** Starts a {@link Refill}'s postponed clears before its first put, so that the put survives. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
-      Refill refill = frame.refill();
+      Refill refill = frame.getOrCreateRefill();
       if (refill != null && !refill.hasPutsIn(cache)) {
         frame.deliverPostponed();
       }
@@ -267,7 +267,8 @@ final class OutboxCall {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
         rows.recordsEarlierEviction = evict.isBeforeInvocation();
-        rows.refillRepeatingClear = postponeClears && clearsFirst(operation) ? refill() : null;
+        rows.refillRepeatingClear =
+            postponeClears && clearsFirst(operation) ? getOrCreateRefill() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
             rows.postpone(recording, this::postpone);

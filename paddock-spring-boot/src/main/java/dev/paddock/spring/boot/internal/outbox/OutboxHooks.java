@@ -67,11 +67,11 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
    * database connection is held meanwhile.
    */
   private static @Nullable Object awaitDeliveries(MethodInvocation invocation) throws Throwable {
-    OutboxRows.awaitDeliveriesIfReleased();
+    OutboxRows.awaitDeliveriesIfNoConnectionHeld();
     try {
       return invocation.proceed();
     } finally {
-      OutboxRows.awaitDeliveriesIfReleased();
+      OutboxRows.awaitDeliveriesIfNoConnectionHeld();
     }
   }
 

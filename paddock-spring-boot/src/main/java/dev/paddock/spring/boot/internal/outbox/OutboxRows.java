@@ -48,18 +48,18 @@ final class OutboxRows extends OncePerTransaction {
   @Nullable Refill refillRepeatingClear;
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
-  private final List<Postponed> postponed = new ArrayList<>();
+  private final List<PostponedRows> postponed = new ArrayList<>();
   private final List<Runnable> rollbackSteps = new ArrayList<>();
 
   /** The number of rollback steps registered before each savepoint; absent means 0. */
-  private final Map<Object, Integer> savepoints = new WeakHashMap<>();
+  private final Map<Object, Integer> stepCountBySavepoint = new WeakHashMap<>();
 
   private Map<Destination, OutboxTransaction> insertTargets = transactions;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   private @Nullable OutboxRows outer;
   private @Nullable List<Object> resourcesAtSuspension;
   private @Nullable RuntimeException failure;
-  private int count;
+  private int rowCount;
 
   private boolean defersInserts;
 
@@ -74,7 +74,7 @@ final class OutboxRows extends OncePerTransaction {
   /** Whether an inner transaction has committed rows while this one was suspended. */
   private boolean innerCommitSeen;
 
-  private record Postponed(
+  private record PostponedRows(
       Map<Destination, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
 
   private record Destination(Relays relays, DataSource source) {}
@@ -169,7 +169,7 @@ final class OutboxRows extends OncePerTransaction {
     if (!defersInserts) {
       transaction.flush();
     }
-    count++;
+    rowCount++;
     return true;
   }
 
@@ -188,13 +188,13 @@ final class OutboxRows extends OncePerTransaction {
   @Override
   public void savepoint(Object savepoint) {
     if (!rollbackSteps.isEmpty()) {
-      savepoints.put(savepoint, rollbackSteps.size());
+      stepCountBySavepoint.put(savepoint, rollbackSteps.size());
     }
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
-    rollBackTo(Math.min(savepoints.getOrDefault(savepoint, 0), rollbackSteps.size()));
+    rollBackTo(Math.min(stepCountBySavepoint.getOrDefault(savepoint, 0), rollbackSteps.size()));
   }
 
   private void rollBackTo(int kept) {
@@ -234,13 +234,13 @@ final class OutboxRows extends OncePerTransaction {
       for (OutboxTransaction transaction : transactions.values()) {
         transaction.flush();
       }
-      for (Postponed each : postponed) {
+      for (PostponedRows each : postponed) {
         for (OutboxTransaction transaction : each.rows.values()) {
           transaction.flush();
         }
       }
     } catch (SQLException e) {
-      throw fail(e);
+      throw preventCommit(e);
     }
   }
 
@@ -250,7 +250,7 @@ final class OutboxRows extends OncePerTransaction {
    */
   void postpone(Runnable recording, Consumer<OutboxTransaction> receiver) {
     insertTargets = new LinkedHashMap<>();
-    postponed.add(new Postponed(insertTargets, receiver));
+    postponed.add(new PostponedRows(insertTargets, receiver));
     try {
       recording.run();
     } finally {
@@ -259,7 +259,7 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /** Waits for this thread's deliveries, unless the thread may hold a database connection. */
-  static void awaitDeliveriesIfReleased() {
+  static void awaitDeliveriesIfNoConnectionHeld() {
     if (OutboxDeliveries.anyStarted()
         && TransactionSynchronizationManager.getResourceMap().isEmpty()
         && SUSPENDED.get() == null) {
@@ -267,12 +267,12 @@ final class OutboxRows extends OncePerTransaction {
     }
   }
 
-  int count() {
-    return count;
+  int rowCount() {
+    return rowCount;
   }
 
   /** Prevents the commit, even if a cache error handler swallows the returned exception. */
-  RuntimeException fail(SQLException cause) {
+  RuntimeException preventCommit(SQLException cause) {
     RuntimeException error =
         new UncategorizedSQLException("Recording a cache eviction in the outbox", null, cause);
     if (failure == null) {
@@ -305,7 +305,7 @@ final class OutboxRows extends OncePerTransaction {
   @Override
   public void afterCommit() {
     committed = true;
-    for (OutboxRows each = SUSPENDED.get(); each != null && count > 0; each = each.outer) {
+    for (OutboxRows each = SUSPENDED.get(); each != null && rowCount > 0; each = each.outer) {
       each.innerCommitSeen = true;
     }
     postponed.forEach(each -> each.rows.values().forEach(each.receiver));

@@ -72,7 +72,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final ConfigurableListableBeanFactory beans;
   private final Protection protection;
   private final OutboxSettings settings;
-  private final String application;
+  private final String baseName;
   private final Relays.Tables tables;
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
@@ -91,7 +91,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     this.beans = beans;
     this.protection = protection;
     this.settings = settings;
-    this.application = Objects.requireNonNullElse(settings.getName(), applicationName);
+    this.baseName = Objects.requireNonNullElse(settings.getName(), applicationName);
     Map<String, DataSource> sources = new LinkedHashMap<>();
     sources.put(
         Objects.requireNonNullElse(settings.getDataSource(), "(default)"),
@@ -131,20 +131,20 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
                 ? named
                 : null;
     if (found == null) {
-      throw invalid(
+      throw configurationError(
           names.isEmpty()
               ? "the outbox needs a DataSource, but the application has none"
               : "set paddock.outbox.data-source to one of the DataSource beans " + names);
     }
     if (!ClassUtils.isPresent(
         "org.springframework.jdbc.datasource.DataSourceUtils", Outboxes.class.getClassLoader())) {
-      throw invalid("the outbox needs spring-jdbc on the class path");
+      throw configurationError("the outbox needs spring-jdbc on the class path");
     }
 
     return found;
   }
 
-  private static InvalidPropertyException invalid(String reason) {
+  private static InvalidPropertyException configurationError(String reason) {
     return new InvalidPropertyException(
         "paddock.outbox.enabled", new IllegalStateException(reason));
   }
@@ -160,7 +160,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
               beans.registerDependentBean(name, BEAN_NAME);
               protection.adoption().adopt(manager);
             });
-    ownManagers().forEach(own -> own.useOutbox(open(application, own.paddock(), null, null)));
+    ownManagers().forEach(own -> own.useOutbox(open(baseName, own.paddock(), null, null)));
     protection.adoption().forEveryStore(this::opener);
     Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
     for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
@@ -185,7 +185,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private Consumer<AdoptedStore> opener(RedisConnectionFactory factory) {
-    String name = application + ":" + nameOf(factory);
+    String name = baseName + ":" + nameOf(factory);
     return store -> open(name, store);
   }
 
@@ -193,7 +193,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     StoreWriters writers = StoreWriters.of(store);
     SpareDelivery spare = SpareRoute.isSupported(store.factory()) ? new SpareDelivery(store) : null;
     closeReplacedOutbox(name, store);
-    writers.decorate(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
+    writers.setOutboxHooks(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
     if (writers.hasCustomWriter()) {
       log.warn(
           "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
@@ -215,7 +215,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     for (AdoptedStore each : List.copyOf(replacedStores)) {
       if (FactoryStores.isStopped(each.factory())) {
         // Detach the outbox, so that it does not keep the store of a stopped factory open.
-        StoreWriters.of(each).decorate(WriteDecorator.NONE);
+        StoreWriters.of(each).setOutboxHooks(WriteDecorator.NONE);
         replacedStores.remove(each);
       }
     }
@@ -240,7 +240,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private OutboxRecorder open(
       String name, Paddock paddock, @Nullable AdoptedStore adopted, @Nullable SpareDelivery spare) {
     if (groups.containsKey(name)) {
-      throw invalid(
+      throw configurationError(
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
     ChangeTracker changes =
@@ -265,15 +265,16 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
       throw new InvalidPropertyException("paddock.outbox", e);
     }
     groups.put(name, new Group(relays, adopted, spare));
-    changes.prepare();
+    changes.initializeLog();
     return new JdbcRecorder(
         relays, List.copyOf(tables.sources().values()), changes, warnedTransactions);
   }
 
   private Outbox build(Outbox.Builder builder, String table) {
-    CacheOptions.set("outbox.table", table, builder::table);
-    CacheOptions.set("outbox.retention", settings.getRetention(), builder::retention);
-    CacheOptions.set("outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
+    CacheOptions.applyIfSet("outbox.table", table, builder::table);
+    CacheOptions.applyIfSet("outbox.retention", settings.getRetention(), builder::retention);
+    CacheOptions.applyIfSet(
+        "outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
     return builder.build();
   }
 

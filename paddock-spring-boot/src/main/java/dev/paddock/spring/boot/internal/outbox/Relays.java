@@ -59,7 +59,7 @@ final class Relays {
   private final Runnable periodicTask;
 
   /** Guards table discovery. That can be slow, so a transaction must never take this lock. */
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantLock discoveryLock = new ReentrantLock();
 
   private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
   private final Map<List<Object>, Outbox> relayedTables = new ConcurrentHashMap<>();
@@ -179,7 +179,7 @@ final class Relays {
    * down at startup and tenants may be added later.
    */
   private void discoverTables() {
-    lock.lock();
+    discoveryLock.lock();
     try {
       Map<String, DataSource> targets = Database.targets(tables.sources);
       databases.keySet().retainAll(targets.values());
@@ -210,7 +210,7 @@ final class Relays {
         }
       }
     } finally {
-      lock.unlock();
+      discoveryLock.unlock();
     }
   }
 
@@ -264,7 +264,7 @@ final class Relays {
 
   private boolean isDefaultSchema(Database database, String schema) {
     return databases.values().stream()
-        .anyMatch(each -> each.mayEqual(database) && each.defaultSchema().equals(schema));
+        .anyMatch(each -> each.mayBeSameAs(database) && each.defaultSchema().equals(schema));
   }
 
   /**

@@ -38,7 +38,7 @@ final class ScriptlessDelivery {
     return scriptsRefused;
   }
 
-  CompletionStage<Generation> generation(CompletionStage<Generation> byScript) {
+  CompletionStage<Generation> generationWithInfoFallback(CompletionStage<Generation> byScript) {
     return byScript
         .whenComplete(
             (read, failure) -> {

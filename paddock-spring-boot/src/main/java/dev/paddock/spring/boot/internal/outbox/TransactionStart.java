@@ -22,13 +22,13 @@ final class TransactionStart {
    * The start time. A transaction manager that is not a bean reports none, so the default is the
    * end of this thread's previous transaction.
    */
-  private @Nullable Long nanos = LAST_END_NANOS.get();
+  private @Nullable Long startNanos = LAST_END_NANOS.get();
 
   /** Caches whether each connection is at READ COMMITTED, because asking may cost a round trip. */
   private final Map<ConnectionHolder, Boolean> readsCommitted = new HashMap<>();
 
   void onBegin() {
-    nanos = System.nanoTime();
+    startNanos = System.nanoTime();
   }
 
   static void onEnd() {
@@ -47,7 +47,8 @@ final class TransactionStart {
     List<OutboxRows> transactions = OutboxRows.usableTransactions();
     for (OutboxRows each : transactions) {
       if (!forLoad || !each.start.seesLatestCommits()) {
-        earliest = earlier(earliest, each.start.nanos == null ? origin : each.start.nanos);
+        earliest =
+            earlier(earliest, each.start.startNanos == null ? origin : each.start.startNanos);
       }
     }
     return earliest;
@@ -72,10 +73,10 @@ final class TransactionStart {
             .allMatch(
                 each ->
                     readsCommitted.computeIfAbsent(
-                        (ConnectionHolder) each, TransactionStart::readsCommitted));
+                        (ConnectionHolder) each, TransactionStart::isReadCommitted));
   }
 
-  private static boolean readsCommitted(ConnectionHolder holder) {
+  private static boolean isReadCommitted(ConnectionHolder holder) {
     try {
       return holder.getConnection().getTransactionIsolation()
           == Connection.TRANSACTION_READ_COMMITTED;

@@ -114,7 +114,7 @@ public final class CacheOptions {
                       choice == PaddockProperties.Otherwise.FAIL
                           ? Otherwise.fail()
                           : Otherwise.loadDegraded()),
-              CacheOptions::otherwise),
+              CacheOptions::describeOtherwiseOption),
           new Option<>(
               "lease-time",
               CacheSettings::getLeaseTime,
@@ -193,12 +193,12 @@ public final class CacheOptions {
           new Option<>(
               "compress-above",
               CacheSettings::getCompressAbove,
-              (b, size) -> b.compressAbove(bytes(size)),
+              (b, size) -> b.compressAbove(toIntBytes(size)),
               c -> c.compressAbove()),
           new Option<>(
               "max-value-size",
               CacheSettings::getMaxValueSize,
-              (b, size) -> b.maxValueBytes(bytes(size)),
+              (b, size) -> b.maxValueBytes(toIntBytes(size)),
               c -> c.maxValueBytes()));
 
   private static final int MAX_NAME_LENGTH = 100;
@@ -291,7 +291,7 @@ public final class CacheOptions {
     return get(cache, properties, CacheSettings::getOverloadExceptions).orElse(List.of());
   }
 
-  private static String otherwise(CacheConfiguration<?, ?> configuration) {
+  private static String describeOtherwiseOption(CacheConfiguration<?, ?> configuration) {
     if (configuration.otherwise() instanceof Otherwise.UseFallback) {
       return "fallback";
     }
@@ -299,7 +299,7 @@ public final class CacheOptions {
   }
 
   /** Passes the value of {@code paddock.<name>} to a builder, if it is set. */
-  public static <T> void set(String name, @Nullable T value, Consumer<T> setter) {
+  public static <T> void applyIfSet(String name, @Nullable T value, Consumer<T> setter) {
     if (value == null) {
       return;
     }
@@ -341,7 +341,7 @@ public final class CacheOptions {
   }
 
   /** Returns the names of the configured caches, preceded by "" for the defaults. */
-  public static Set<String> names(PaddockProperties properties) {
+  public static Set<String> cacheNames(PaddockProperties properties) {
     Set<String> names = new LinkedHashSet<>(List.of(""));
     names.addAll(properties.getCaches().keySet());
     NamedSettings.variables(properties).forEach(each -> names.add(each.cache()));
@@ -442,7 +442,7 @@ public final class CacheOptions {
     return text + "]";
   }
 
-  private static int bytes(DataSize size) {
+  private static int toIntBytes(DataSize size) {
     long bytes = size.toBytes();
     if (bytes < 0 || bytes > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("it must be between 0 and 2147483647 bytes, is " + bytes);

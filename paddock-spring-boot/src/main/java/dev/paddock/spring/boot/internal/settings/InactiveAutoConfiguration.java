@@ -66,7 +66,7 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
     }
     PaddockProperties properties = PropertyBinding.bind(environment, new IgnoreErrorsBindHandler());
     Set<String> expiry = new TreeSet<>();
-    for (String cache : CacheOptions.names(properties)) {
+    for (String cache : CacheOptions.cacheNames(properties)) {
       if (CacheOptions.get(cache, properties, CacheSettings::getTimeToLive).isPresent()) {
         expiry.add(
             CacheOptions.source(cache, properties, "time-to-live", CacheSettings::getTimeToLive));

@@ -162,7 +162,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       return properties != null || variable != null;
     }
 
-    private String text(BindContext context) {
+    private String currentPropertyText(BindContext context) {
       ConfigurationProperty property = context.getConfigurationProperty();
       return property == null
           ? ""
@@ -175,7 +175,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       if (isBindingPaddockProperties()
           && (result instanceof Duration || result instanceof DataSize)) {
         String shown = variable == null ? name.toString() : variable;
-        String warning = missingUnitWarning(shown, text(context), result.getClass());
+        String warning = missingUnitWarning(shown, currentPropertyText(context), result.getClass());
         if (warning != null) {
           warnings.add(warning);
         }
@@ -200,7 +200,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         throws Exception {
       Double beta =
           isBindingPaddockProperties() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
-              ? EARLY_REFRESH_BY_KEYWORD.get(text(context).strip().toLowerCase(Locale.ROOT))
+              ? EARLY_REFRESH_BY_KEYWORD.get(
+                  currentPropertyText(context).strip().toLowerCase(Locale.ROOT))
               : null;
       if (beta != null) {
         return super.onSuccess(name, target, context, beta);
@@ -251,7 +252,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           && result == null
           && property != null
           && name.equals(property.getName())
-          && text(context).isBlank()) {
+          && currentPropertyText(context).isBlank()) {
         markBound(name, target, context);
       }
       try {

@@ -58,12 +58,12 @@ public class PropertyWording extends Wording {
       case OUTBOX -> OUTBOX + " (paddock.outbox.enabled=true)";
       case CODEC -> null;
       case "loadLimit" -> "the load limit";
-      case "maxValueBytes" -> property("max-value-size", term);
-      default -> property(DataObjectPropertyName.toDashedForm(term), term);
+      case "maxValueBytes" -> propertyIfSupported("max-value-size", term);
+      default -> propertyIfSupported(DataObjectPropertyName.toDashedForm(term), term);
     };
   }
 
-  private @Nullable String property(String name, String term) {
+  private @Nullable String propertyIfSupported(String name, String term) {
     String target = CacheOptions.propertyToSet(cache.get(), properties, name);
     if (target == null) {
       return term;

@@ -21,7 +21,7 @@ final class BoundConnections {
 
   /** Returns whether the connection belongs to a read-write Spring transaction. */
   static boolean isManaged(@Nullable Object holder) {
-    return CacheTransaction.mayWrite()
+    return CacheTransaction.isReadWrite()
         && holder instanceof ResourceHolderSupport support
         && support.isSynchronizedWithTransaction();
   }

@@ -31,7 +31,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
       "its cache-asides have no early refresh, no shared load in an outage, and no replay of"
           + " failed writes";
 
-  private static final int MAX_AT_STARTUP = 1_024;
+  private static final int MAX_TRACKED_STARTUP_ASIDES = 1_024;
 
   /** Supplies the engine of each connection factory. Null if Paddock is switched off. */
   private final @Nullable Adoption adoption;
@@ -49,11 +49,11 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
    * The cache-asides created during startup. Their engines open once all singletons exist, or at
    * the first call.
    */
-  private final Set<Declared> createdDuringStartup = ConcurrentHashMap.newKeySet();
+  private final Set<StartupAside> createdDuringStartup = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;
 
-  private record Declared(String name, RedisTemplate<?, ?> template) {}
+  private record StartupAside(String name, RedisTemplate<?, ?> template) {}
 
   public TemplateAsides(
       @Nullable Adoption adoption,
@@ -78,8 +78,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
       throw new IllegalArgumentException(
           "the name of a cache-aside must not be empty or have control characters");
     }
-    if (!started && createdDuringStartup.size() < MAX_AT_STARTUP) {
-      createdDuringStartup.add(new Declared(name, template));
+    if (!started && createdDuringStartup.size() < MAX_TRACKED_STARTUP_ASIDES) {
+      createdDuringStartup.add(new StartupAside(name, template));
     }
     Duration configured = new AdoptedOptions(name, properties).timeToLive();
     Duration ttl =
@@ -103,14 +103,14 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     return adoption == null || factory == null ? null : adoption.storeOf(factory);
   }
 
-  public List<String> names() {
-    return createdDuringStartup.stream().map(Declared::name).toList();
+  public List<String> namesCreatedDuringStartup() {
+    return createdDuringStartup.stream().map(StartupAside::name).toList();
   }
 
   @Override
   public void afterSingletonsInstantiated() {
     started = true;
-    for (Declared aside : new ArrayList<>(createdDuringStartup)) {
+    for (StartupAside aside : new ArrayList<>(createdDuringStartup)) {
       // Skip a proxied or subclassed template, which may choose its factory from the current
       // request.
       boolean plain =

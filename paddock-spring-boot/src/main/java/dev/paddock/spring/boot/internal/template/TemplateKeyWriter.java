@@ -77,16 +77,16 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public void revokeInBackground(List<KeyRange> ranges) {
-    if (CacheTransaction.mayWrite()) {
-      CacheTransaction.getOrRegister().onAsideChange();
+    if (CacheTransaction.isReadWrite()) {
+      CacheTransaction.getOrRegister().onCacheAsideWrite();
     }
     CommitRevocations.revokeInBackground(revoker(), ranges);
   }
 
   @Override
   public boolean revokeWithoutReplay(List<KeyRange> ranges, boolean revokes) {
-    if (CacheTransaction.mayWrite()) {
-      CacheTransaction.getOrRegister().onAsideChange();
+    if (CacheTransaction.isReadWrite()) {
+      CacheTransaction.getOrRegister().onCacheAsideWrite();
       ranges.forEach(range -> CommitRevocations.add(revoker(), range));
     }
     Object holder = holder(template);

@@ -25,10 +25,10 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
     RedisCallback<Boolean> sweep =
         connection -> {
           if (!connection.isQueueing() && !connection.isPipelined()) {
-            sweep(connection, connection);
+            scanAndDelete(connection, connection);
           } else if (!connection.isPipelined() && managed.getAsBoolean()) {
             try (RedisConnection other = template.getRequiredConnectionFactory().getConnection()) {
-              sweep(other, connection);
+              scanAndDelete(other, connection);
             }
           } else {
             throw new InvalidDataAccessApiUsageException(
@@ -39,16 +39,16 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
     var unused = template.execute(sweep, true);
   }
 
-  private void sweep(RedisConnection lister, RedisConnection deleter) {
+  private void scanAndDelete(RedisConnection lister, RedisConnection deleter) {
     Iterator<byte[]> keys;
     try {
-      keys = FactoryDeleter.list(lister, pattern.get(), FactoryDeleter.BATCH_SIZE);
+      keys = FactoryDeleter.listKeys(lister, pattern.get(), FactoryDeleter.BATCH_SIZE);
     } catch (DataAccessException e) {
       if (FactoryRoute.isOutage(e)) {
         throw e;
       }
       // Fall back to KEYS, because Jedis refuses SCAN on a cluster, and an ACL may forbid it.
-      keys = FactoryDeleter.list(lister, pattern.get(), 0);
+      keys = FactoryDeleter.listKeys(lister, pattern.get(), 0);
     }
     FactoryDeleter.sweep(
         keys,

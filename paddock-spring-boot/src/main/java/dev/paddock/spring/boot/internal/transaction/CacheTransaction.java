@@ -52,7 +52,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
         && TransactionSynchronizationManager.isActualTransactionActive();
   }
 
-  public static boolean mayWrite() {
+  public static boolean isReadWrite() {
     return isActive() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   }
 
@@ -81,7 +81,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return found;
   }
 
-  public static int deferredFills() {
+  public static int deferredFillCount() {
     CacheTransaction transaction = current();
     return transaction == null ? 0 : transaction.fills.size();
   }
@@ -91,7 +91,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
    * unknown. The step replaces any earlier step for the same key.
    */
   public static void onRollback(Object key, Runnable step) {
-    if (mayWrite()) {
+    if (isReadWrite()) {
       getOrRegister().rollbackSteps.put(key, step);
     }
   }
@@ -117,7 +117,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return !touched.isEmpty();
   }
 
-  public void onAsideChange() {
+  public void onCacheAsideWrite() {
     hasCacheAsideWrites = true;
   }
 

@@ -51,7 +51,7 @@ public final class CommitRevocations {
 
   private final Map<Target, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
-  private final Map<KeyRange, Predicate<KeyRange>> clears = new HashMap<>();
+  private final Map<KeyRange, Predicate<KeyRange>> clearMatchers = new HashMap<>();
 
   /**
    * Runs an eviction, and remembers its keys for a second revocation. In a read-write transaction,
@@ -78,13 +78,13 @@ public final class CommitRevocations {
    */
   public static void add(Target cache, KeyRange range) {
     CommitRevocations own =
-        CacheTransaction.mayWrite()
+        CacheTransaction.isReadWrite()
             ? CacheTransaction.getOrRegister().revocations
             : COLLECTOR.get();
     if (own != null) {
       own.evictions.computeIfAbsent(cache, any -> new LinkedHashSet<>()).add(range);
       if (range.isPattern()) {
-        own.clears.computeIfAbsent(range, KeyRange::matcher);
+        own.clearMatchers.computeIfAbsent(range, KeyRange::matcher);
       }
     }
   }
@@ -103,7 +103,7 @@ public final class CommitRevocations {
     for (Map.Entry<Target, Set<KeyRange>> each : own.evictions.entrySet()) {
       Set<KeyRange> ranges = each.getValue();
       if (ranges.contains(key)
-          || own.clears.entrySet().stream()
+          || own.clearMatchers.entrySet().stream()
               .anyMatch(clear -> ranges.contains(clear.getKey()) && clear.getValue().test(key))) {
         each.getKey().revokeLeases(List.of(key));
         Coordinator.of(engine).writes().awaitPending(engineKey);

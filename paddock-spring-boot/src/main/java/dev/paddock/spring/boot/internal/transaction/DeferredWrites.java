@@ -29,7 +29,7 @@ public final class DeferredWrites {
 
   /** Records a write that Spring defers until the commit. A null key means a clear. */
   public static void add(Cache cache, @Nullable Object key) {
-    if (cache instanceof TransactionAwareCacheDecorator && CacheTransaction.mayWrite()) {
+    if (cache instanceof TransactionAwareCacheDecorator && CacheTransaction.isReadWrite()) {
       CacheTransaction.getOrRegister().deferredWrites.writes.add(Write.of(cache, key));
     }
   }

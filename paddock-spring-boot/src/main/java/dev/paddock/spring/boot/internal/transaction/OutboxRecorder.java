@@ -38,7 +38,7 @@ public interface OutboxRecorder {
   default void onRollback(Runnable step) {}
 
   /** Returns whether staleness checks are possible. They need an outbox and its change log. */
-  default boolean checksValues() {
+  default boolean checksStaleness() {
     return false;
   }
 

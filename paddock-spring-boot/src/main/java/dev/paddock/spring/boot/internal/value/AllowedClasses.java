@@ -28,19 +28,19 @@ import org.springframework.util.ClassUtils;
  * declared, or one as general as {@code Object}, the application's data classes are allowed too.
  */
 public final class AllowedClasses {
-  private static final Set<Class<?>> OPEN_TYPES =
+  private static final Set<Class<?>> CATCH_ALL_TYPES =
       Set.of(Object.class, Serializable.class, Comparable.class, Record.class, Enum.class);
 
   private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
   private final Map<String, Class<?>> allowed = new ConcurrentHashMap<>();
   private volatile boolean hasDeclaredTypes;
-  private volatile boolean hasOpenType;
-  private volatile List<String> packages = List.of();
+  private volatile boolean hasCatchAllType;
+  private volatile List<String> applicationPackages = List.of();
   private volatile ClassLoader loader = AllowedClasses.class.getClassLoader();
 
-  public void useApplication(ClassLoader classLoader, List<String> basePackages) {
+  public void setLoaderAndPackages(ClassLoader classLoader, List<String> basePackages) {
     loader = classLoader;
-    packages = basePackages.stream().map(name -> name + ".").toList();
+    applicationPackages = basePackages.stream().map(name -> name + ".").toList();
   }
 
   /** Allows a cached method's return type, or a type that a configuration property names. */
@@ -75,8 +75,8 @@ public final class AllowedClasses {
     } else if (type instanceof WildcardType wildcard) {
       visit(wildcard.getUpperBounds()[0], signature);
     } else if (type instanceof Class<?> raw) {
-      if (OPEN_TYPES.contains(raw) || raw.getTypeParameters().length > 0) {
-        hasOpenType = true;
+      if (CATCH_ALL_TYPES.contains(raw) || raw.getTypeParameters().length > 0) {
+        hasCatchAllType = true;
       }
       visitClass(raw);
     } else if (signature) {
@@ -133,14 +133,14 @@ public final class AllowedClasses {
         || (ClassLayout.isJdk(type) && (type.isPrimitive() || name.startsWith("java.")))) {
       return type;
     }
-    boolean own = packages.stream().anyMatch(name::startsWith);
+    boolean own = applicationPackages.stream().anyMatch(name::startsWith);
     boolean data = type.isRecord() || Serializable.class.isAssignableFrom(type);
     boolean comparator =
         Comparator.class.isAssignableFrom(type) && (own || declared.contains(type.getNestHost()));
     if (hasDeclaredSupertype(type)
         || comparator
         || isLibraryValue(type)
-        || (own && data && (hasOpenType || !hasDeclaredTypes))) {
+        || (own && data && (hasCatchAllType || !hasDeclaredTypes))) {
       visitClass(type);
       return type;
     }

@@ -179,7 +179,9 @@ enum Container {
     return keys.hasCharacteristics(Spliterator.SORTED) ? keys.getComparator() : null;
   }
 
-  /** Returns the argument for {@link #create}: a comparator or its index, an enum or a locale. */
+  /**
+   * Returns the argument for {@link #createEmpty}: a comparator or its index, an enum or a locale.
+   */
   @Nullable Object constructorArgument(Object value) {
     return switch (this) {
       case TREE_SET,
@@ -211,7 +213,7 @@ enum Container {
     };
   }
 
-  Object create(@Nullable Object parameter) {
+  Object createEmpty(@Nullable Object parameter) {
     return switch (this) {
       case ARRAY_LIST,
           ARRAYS_AS_LIST,
@@ -248,7 +250,7 @@ enum Container {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
-  Object view(Object backing) {
+  Object wrapIfReadOnly(Object backing) {
     return switch (this) {
       case SMALL_LIST_OF, LIST_OF, SINGLETON_LIST, READ_ONLY_LIST ->
           Collections.unmodifiableList((List) backing);

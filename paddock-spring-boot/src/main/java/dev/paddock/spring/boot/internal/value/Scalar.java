@@ -52,72 +52,77 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
   private static final Map<String, Scalar> BY_NAME = new HashMap<>();
 
   static {
-    add(String.class, text -> text);
-    add(Boolean.class, Boolean::valueOf);
-    add(Character.class, text -> text.charAt(0));
-    add(Byte.class, Byte::valueOf);
-    add(Short.class, Short::valueOf);
-    add(Integer.class, Integer::valueOf);
-    add(Long.class, Long::valueOf);
-    add(Float.class, Float::valueOf);
-    add(Double.class, Double::valueOf);
-    add(BigDecimal.class, BigDecimal::new);
-    add(BigInteger.class, BigInteger::new);
-    add(StringBuilder.class, StringBuilder::new);
-    add(AtomicBoolean.class, text -> new AtomicBoolean(Boolean.parseBoolean(text)));
-    add(AtomicInteger.class, text -> new AtomicInteger(Integer.parseInt(text)));
-    add(AtomicLong.class, text -> new AtomicLong(Long.parseLong(text)));
-    add(UUID.class, UUID::fromString);
-    add(URI.class, URI::create);
-    add(URL.class, Scalar::url);
-    add(Currency.class, Currency::getInstance);
-    add(Charset.class, Charset::forName);
-    add(Instant.class, Instant::parse);
-    add(LocalDate.class, LocalDate::parse);
-    add(LocalTime.class, LocalTime::parse);
-    add(LocalDateTime.class, LocalDateTime::parse);
-    add(OffsetTime.class, OffsetTime::parse);
-    add(OffsetDateTime.class, OffsetDateTime::parse);
-    add(ZonedDateTime.class, ZonedDateTime::parse);
-    add(Year.class, text -> Year.of(Integer.parseInt(text)));
-    add(YearMonth.class, YearMonth::parse);
-    add(MonthDay.class, MonthDay::parse);
-    add(Duration.class, Duration::parse);
-    add(Period.class, Period::parse);
-    add(ZoneId.class, ZoneId::of);
-    add(Object.class, monitor -> "", text -> new Object());
-    add(byte[].class, Base64.getEncoder()::encodeToString, Base64.getDecoder()::decode);
-    add(Date.class, Scalar::millis, text -> Date.from(Instant.ofEpochMilli(Long.parseLong(text))));
-    add(java.sql.Date.class, Scalar::millis, text -> new java.sql.Date(Long.parseLong(text)));
-    add(Time.class, Scalar::millis, text -> new Time(Long.parseLong(text)));
-    add(
+    register(String.class, text -> text);
+    register(Boolean.class, Boolean::valueOf);
+    register(Character.class, text -> text.charAt(0));
+    register(Byte.class, Byte::valueOf);
+    register(Short.class, Short::valueOf);
+    register(Integer.class, Integer::valueOf);
+    register(Long.class, Long::valueOf);
+    register(Float.class, Float::valueOf);
+    register(Double.class, Double::valueOf);
+    register(BigDecimal.class, BigDecimal::new);
+    register(BigInteger.class, BigInteger::new);
+    register(StringBuilder.class, StringBuilder::new);
+    register(AtomicBoolean.class, text -> new AtomicBoolean(Boolean.parseBoolean(text)));
+    register(AtomicInteger.class, text -> new AtomicInteger(Integer.parseInt(text)));
+    register(AtomicLong.class, text -> new AtomicLong(Long.parseLong(text)));
+    register(UUID.class, UUID::fromString);
+    register(URI.class, URI::create);
+    register(URL.class, Scalar::parseUrl);
+    register(Currency.class, Currency::getInstance);
+    register(Charset.class, Charset::forName);
+    register(Instant.class, Instant::parse);
+    register(LocalDate.class, LocalDate::parse);
+    register(LocalTime.class, LocalTime::parse);
+    register(LocalDateTime.class, LocalDateTime::parse);
+    register(OffsetTime.class, OffsetTime::parse);
+    register(OffsetDateTime.class, OffsetDateTime::parse);
+    register(ZonedDateTime.class, ZonedDateTime::parse);
+    register(Year.class, text -> Year.of(Integer.parseInt(text)));
+    register(YearMonth.class, YearMonth::parse);
+    register(MonthDay.class, MonthDay::parse);
+    register(Duration.class, Duration::parse);
+    register(Period.class, Period::parse);
+    register(ZoneId.class, ZoneId::of);
+    register(Object.class, monitor -> "", text -> new Object());
+    register(byte[].class, Base64.getEncoder()::encodeToString, Base64.getDecoder()::decode);
+    register(
+        Date.class,
+        Scalar::formatMillis,
+        text -> Date.from(Instant.ofEpochMilli(Long.parseLong(text))));
+    register(
+        java.sql.Date.class, Scalar::formatMillis, text -> new java.sql.Date(Long.parseLong(text)));
+    register(Time.class, Scalar::formatMillis, text -> new Time(Long.parseLong(text)));
+    register(
         Timestamp.class,
         time -> time.toInstant().toString(),
         text -> Timestamp.from(Instant.parse(text)));
-    add(Pattern.class, pattern -> pattern.flags() + ":" + pattern.pattern(), Scalar::pattern);
-    add(
+    register(
+        Pattern.class, pattern -> pattern.flags() + ":" + pattern.pattern(), Scalar::parsePattern);
+    register(
         BitSet.class,
         bits -> HexFormat.of().formatHex(bits.toByteArray()),
         text -> BitSet.valueOf(HexFormat.of().parseHex(text)));
-    add(
+    register(
         OptionalInt.class,
         n -> n.isEmpty() ? "" : Integer.toString(n.getAsInt()),
         text -> text.isEmpty() ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(text)));
-    add(
+    register(
         OptionalLong.class,
         n -> n.isEmpty() ? "" : Long.toString(n.getAsLong()),
         text -> text.isEmpty() ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(text)));
-    add(
+    register(
         OptionalDouble.class,
         n -> n.isEmpty() ? "" : Double.toString(n.getAsDouble()),
         text ->
             text.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(Double.parseDouble(text)));
-    addChecked(Locale.class, Locale::toLanguageTag, Locale::forLanguageTag);
-    addChecked(TimeZone.class, TimeZone::getID, TimeZone::getTimeZone);
-    addChecked(
+    registerLossy(Locale.class, Locale::toLanguageTag, Locale::forLanguageTag);
+    registerLossy(TimeZone.class, TimeZone::getID, TimeZone::getTimeZone);
+    registerLossy(
         GregorianCalendar.class,
         time -> time.getTimeInMillis() + ":" + time.getTimeZone().getID(),
-        Scalar::calendar);
+        Scalar::parseCalendar);
   }
 
   static @Nullable Scalar of(Object value) {
@@ -134,11 +139,11 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
     return BY_NAME.get(name);
   }
 
-  private static <T> void add(Class<T> type, Function<String, T> parse) {
-    add(type, Object::toString, parse);
+  private static <T> void register(Class<T> type, Function<String, T> parse) {
+    register(type, Object::toString, parse);
   }
 
-  private static <T> void add(
+  private static <T> void register(
       Class<T> type, Function<T, String> format, Function<String, T> parse) {
     String name = type == java.sql.Date.class ? "SqlDate" : type.getSimpleName();
     Scalar scalar = new Scalar(name, value -> format.apply(type.cast(value)), parse);
@@ -147,9 +152,9 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
   }
 
   /** Registers a type whose text form may be lossy, and rejects values that do not round-trip. */
-  private static <T> void addChecked(
+  private static <T> void registerLossy(
       Class<T> type, Function<T, String> format, Function<String, T> parse) {
-    add(
+    register(
         type,
         value -> {
           String text = format.apply(value);
@@ -162,23 +167,23 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
   }
 
   @SuppressWarnings("JavaUtilDate") // The application chose to cache a Date.
-  private static String millis(Date date) {
+  private static String formatMillis(Date date) {
     return Long.toString(date.getTime());
   }
 
-  private static Pattern pattern(String text) {
+  private static Pattern parsePattern(String text) {
     String[] parts = text.split(":", 2);
     return Pattern.compile(parts[1], Integer.parseInt(parts[0]));
   }
 
-  private static GregorianCalendar calendar(String text) {
+  private static GregorianCalendar parseCalendar(String text) {
     String[] parts = text.split(":", 2);
     GregorianCalendar calendar = new GregorianCalendar(TimeZone.getTimeZone(parts[1]));
     calendar.setTimeInMillis(Long.parseLong(parts[0]));
     return calendar;
   }
 
-  private static URL url(String text) {
+  private static URL parseUrl(String text) {
     try {
       return URI.create(text).toURL();
     } catch (MalformedURLException e) {

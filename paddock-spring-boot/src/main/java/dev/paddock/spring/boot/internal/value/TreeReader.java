@@ -52,8 +52,8 @@ public final class TreeReader {
       return scalar.parse().apply((String) parts.get(1));
     }
     return switch (tag) {
-      case "ref" -> reference((Integer) parts.get(1));
-      case "enum" -> constant(classes.resolve((String) parts.get(1)), (String) parts.get(2));
+      case "ref" -> resolveReference((Integer) parts.get(1));
+      case "enum" -> enumConstant(classes.resolve((String) parts.get(1)), (String) parts.get(2));
       case "optional" -> Optional.ofNullable(readNode(parts.get(1)));
       case "entry" ->
           new AbstractMap.SimpleImmutableEntry<>(readNode(parts.get(1)), readNode(parts.get(2)));
@@ -68,8 +68,9 @@ public final class TreeReader {
     objects.add(null);
     Object value =
         switch (tag) {
-          case "array" -> array(id, classes.resolve((String) parts.get(1)), (List<?>) parts.get(2));
-          case "object" -> object(id, classes.resolve((String) parts.get(1)), parts);
+          case "array" ->
+              readArray(id, classes.resolve((String) parts.get(1)), (List<?>) parts.get(2));
+          case "object" -> readInstance(id, classes.resolve((String) parts.get(1)), parts);
           default -> readContainer(id, Container.valueOf(tag), parts);
         };
     objects.set(id, value);
@@ -77,7 +78,7 @@ public final class TreeReader {
     return value;
   }
 
-  private Object reference(int id) {
+  private Object resolveReference(int id) {
     Object value = objects.get(id);
     if (value == null) {
       throw new UnsupportedValueException("it has a record that contains itself");
@@ -89,11 +90,11 @@ public final class TreeReader {
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // valueOf rejects a class that is not an enum
-  private static Object constant(Class<?> type, String name) {
+  private static Object enumConstant(Class<?> type, String name) {
     return Enum.valueOf((Class) type, name);
   }
 
-  private Object array(int id, Class<?> component, List<?> items) {
+  private Object readArray(int id, Class<?> component, List<?> items) {
     Object array = Array.newInstance(component, items.size());
     objects.set(id, array);
     for (int i = 0; i < items.size(); i++) {
@@ -103,8 +104,8 @@ public final class TreeReader {
   }
 
   private Object readContainer(int id, Container kind, List<?> parts) {
-    Object backing = kind.create(readNode(parts.get(1)));
-    Object view = kind.view(backing);
+    Object backing = kind.createEmpty(readNode(parts.get(1)));
+    Object view = kind.wrapIfReadOnly(backing);
     objects.set(id, view);
     return fill(backing, (List<?>) parts.get(2)) && !idsInCycle.get(id)
         ? kind.restoreOriginalClass(view)
@@ -135,7 +136,7 @@ public final class TreeReader {
     return true;
   }
 
-  private Object object(int id, Class<?> type, List<?> parts) {
+  private Object readInstance(int id, Class<?> type, List<?> parts) {
     ClassLayout layout = ClassLayout.of(type);
     Map<?, ?> stored = (Map<?, ?>) parts.get(2);
     if (!stored.keySet().containsAll(layout.fields.keySet())) {

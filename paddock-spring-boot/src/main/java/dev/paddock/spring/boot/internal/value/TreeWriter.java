@@ -137,14 +137,16 @@ public final class TreeWriter {
       return list("array", reportClassAndGetName(type.getComponentType()), items);
     }
     if (kind == null) {
-      return object(value);
+      return writeInstance(value);
     }
     classListener.accept(type);
     return list(
-        forComparison ? "" : kind.name(), writeNode(kind.constructorArgument(value)), items(value));
+        forComparison ? "" : kind.name(),
+        writeNode(kind.constructorArgument(value)),
+        writeItems(value));
   }
 
-  private Object object(Object value) {
+  private Object writeInstance(Object value) {
     ClassLayout layout = ClassLayout.of(value.getClass());
     String type = reportClassAndGetName(value.getClass());
     if (type.startsWith("kotlin.") && type.endsWith("LazyImpl")) {
@@ -159,7 +161,7 @@ public final class TreeWriter {
     if (forComparison && layout.collectionSuperclass != null) {
       fields.put("", writeNode(layout.collectionSuperclass.constructorArgument(value)));
     }
-    Object items = layout.collectionSuperclass == null ? null : items(value);
+    Object items = layout.collectionSuperclass == null ? null : writeItems(value);
     return list("object", type, fields, items, forComparison ? null : constantName(layout, value));
   }
 
@@ -172,7 +174,7 @@ public final class TreeWriter {
     return null;
   }
 
-  private Object items(Object container) {
+  private Object writeItems(Object container) {
     List<@Nullable Object> items = Container.items(container);
     for (int i = 0; i < items.size(); i++) {
       items.set(i, writeNode(items.get(i)));

@@ -45,21 +45,21 @@ public record AdoptedPut(
       countInStatistics();
       enqueue(this::store);
     } else {
-      writes.run(change(), originalCommand);
+      writes.run(toChange(), originalCommand);
     }
   }
 
   /**
-   * Sends the put if {@code due} yields true, and otherwise evicts the key, so the old value is
+   * Sends the put if {@code mayPut} yields true, and otherwise evicts the key, so the old value is
    * always removed. The command runs on this thread, which a custom writer may need. Leases are
-   * revoked before {@code due} is awaited, so that in an outage the two timeouts overlap.
+   * revoked before {@code mayPut} is awaited, so that in an outage the two timeouts overlap.
    */
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
-  public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
+  public void sendOrEvict(CompletableFuture<Boolean> mayPut) throws Throwable {
     writes.run(
         revokingChange(value),
         () -> {
-          if (due.join()) {
+          if (mayPut.join()) {
             return originalCommand.send();
           }
           writes.writer().withoutStatistics().remove(writes.cache().name(), key);
@@ -74,12 +74,12 @@ public record AdoptedPut(
 
   /** Sends this put's command in the background, after earlier writes of the key. */
   public void enqueue(Supplier<CompletionStage<?>> command) {
-    writes.inBackground(() -> writes.cache().writes().put(change(), command));
+    writes.startBackgroundWrite(() -> writes.cache().writes().put(toChange(), command));
   }
 
   /** Evicts the key in the background, after its earlier writes. */
   public void enqueueEviction() {
-    writes.inBackground(() -> writes.cache().writes().evict(revokingChange(null)));
+    writes.startBackgroundWrite(() -> writes.cache().writes().evict(revokingChange(null)));
   }
 
   public CompletionStage<?> store() {
@@ -90,12 +90,12 @@ public record AdoptedPut(
             () -> writer.withoutStatistics().store(writes.cache().name(), key, value, ttl));
   }
 
-  Change change() {
+  Change toChange() {
     return writes.changeOfPut(key, value, ttl);
   }
 
   /** Returns a change that always revokes leases, for a put that may end as an eviction. */
   private Change revokingChange(byte @Nullable [] stored) {
-    return writes.change(KeyRange.key(key), stored, writes.deleter());
+    return writes.newChange(KeyRange.key(key), stored, writes.deleter());
   }
 }

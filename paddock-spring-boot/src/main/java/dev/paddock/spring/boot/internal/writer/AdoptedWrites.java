@@ -69,7 +69,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   public void deleteNow(KeyRange range) {
     cache
         .writes()
-        .<RuntimeException>run(change(range, null, deleter()), Supplier::get, null, false);
+        .<RuntimeException>run(newChange(range, null, deleter()), Supplier::get, null, false);
   }
 
   /** Evicts without waiting, and revokes the calling thread's own leases too. */
@@ -95,20 +95,20 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         .run(change, caller, command, cache.engine().configuration().returnWhenQueued());
   }
 
-  void inBackground(Runnable write) {
+  void startBackgroundWrite(Runnable write) {
     CallerThread thread = writer.route().useCallerThread();
     try (thread) {
       write.run();
     }
   }
 
-  Change change(KeyRange range, byte @Nullable [] value, Deleter deleter) {
+  Change newChange(KeyRange range, byte @Nullable [] value, Deleter deleter) {
     KeyRange changed = toEngineRange(range);
     return new Change(changed, value, deleter, ownGrants(List.of(changed)));
   }
 
-  List<Grant> ownGrants(Collection<KeyRange> toEngineRange) {
-    return ExpectedPut.ownGrants(writer.store(), toEngineRange);
+  List<Grant> ownGrants(Collection<KeyRange> engineRanges) {
+    return ExpectedPut.ownGrants(writer.store(), engineRanges);
   }
 
   Change changeOfPut(byte[] key, byte[] value, @Nullable Duration ttl) {

@@ -61,7 +61,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  public byte @Nullable [] unreadable() {
+  public byte @Nullable [] unreadableBytes() {
     return unreadableBytes;
   }
 
@@ -84,7 +84,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  public boolean mayBeStored(Claim claim, Grant grant) {
+  public boolean needsReread(Claim claim, Grant grant) {
     return !leaseRequestFailed;
   }
 
@@ -98,7 +98,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
     }
     return value == null || Arrays.equals(value, unreadableBytes)
         ? null
-        : found(decoder.apply(value));
+        : toFound(decoder.apply(value));
   }
 
   @Override
@@ -138,7 +138,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
-  public Runnable removal() {
+  public Runnable evictionTask() {
     WriterKey key = writerKey;
     return () -> key.writer().withoutStatistics().remove(key.cache().name(), key.key());
   }

@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
 /** Deletes the keys of one adopted cache through its connection factory. */
 public class FactoryDeleter extends KeyDeleter {
   public static final int BATCH_SIZE = 1_000;
-  private static final byte[] CHANGE_LOG = ChangeLog.KEY.getBytes(UTF_8);
+  private static final byte[] CHANGE_LOG_KEY = ChangeLog.KEY.getBytes(UTF_8);
 
   final WriterBinding writer;
   final String name;
@@ -88,8 +88,8 @@ public class FactoryDeleter extends KeyDeleter {
   public static CompletionStage<?> sweep(
       FactoryRoute route, byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
     return route
-        .sendSweep(
-            connection -> sweep(list(connection, pattern, scan), connection, sweep),
+        .sendScan(
+            connection -> sweep(listKeys(connection, pattern, scan), connection, sweep),
             () ->
                 connection ->
                     Reactive.sweep(
@@ -108,7 +108,7 @@ public class FactoryDeleter extends KeyDeleter {
    * pooled Jedis that is closed twice reconnects without AUTH and SELECT. This method therefore
    * leaves the cursor open, and on Jedis first checks that Redis accepts a SCAN.
    */
-  public static Iterator<byte[]> list(RedisConnection connection, byte[] pattern, int scan) {
+  public static Iterator<byte[]> listKeys(RedisConnection connection, byte[] pattern, int scan) {
     ScanOptions options = options(pattern, scan);
     if (options == null) {
       return requireNonNull(connection.keyCommands().keys(pattern)).iterator();
@@ -130,7 +130,7 @@ public class FactoryDeleter extends KeyDeleter {
       }
       List<byte[]> due = sweep.beginBatch(withoutChangeLogKey(found));
       try {
-        deleteReceipts(receipts(sweep, due), connection);
+        deleteReceipts(receiptKeys(sweep, due), connection);
         Long deleted =
             due.isEmpty() ? null : connection.keyCommands().del(due.toArray(byte[][]::new));
         count += deleted == null ? 0 : deleted;
@@ -141,7 +141,7 @@ public class FactoryDeleter extends KeyDeleter {
     return count;
   }
 
-  private static byte[][] receipts(Sweep sweep, List<byte[]> values) {
+  private static byte[][] receiptKeys(Sweep sweep, List<byte[]> values) {
     return sweep instanceof WithReceipts
         ? values.stream().map(KeyRange::key).map(key -> leaseKeyOf(key)).toArray(byte[][]::new)
         : new byte[0][];
@@ -165,7 +165,7 @@ public class FactoryDeleter extends KeyDeleter {
    * log would make all values that are about to be stored count as outdated.
    */
   private static List<byte[]> withoutChangeLogKey(List<byte[]> keys) {
-    return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();
+    return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG_KEY)).toList();
   }
 
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
@@ -182,7 +182,7 @@ public class FactoryDeleter extends KeyDeleter {
           .concatMapDelayError(
               found -> {
                 List<byte[]> due = sweep.beginBatch(withoutChangeLogKey(found));
-                return unlink(redis, receipts(sweep, due))
+                return unlink(redis, receiptKeys(sweep, due))
                     .onErrorReturn(failure -> !FactoryRoute.isOutage(failure), 0L)
                     .then(unlink(redis, due.toArray(byte[][]::new)))
                     .doOnTerminate(sweep::endBatch);

@@ -42,14 +42,14 @@ final class InterceptedWrites {
   }
 
   /** Revokes an eviction's leases again when its transaction commits. */
-  private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean waits)
+  private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean commitWaits)
       implements CommitRevocations.Target {
     @Override
     public Writes.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
       Writes.Pending fence =
           writes.cache().writes().revokeLeases(ranges, writes.deleter(), writes.ownGrants(ranges));
       // With the outbox, do not make the commit wait for Redis: it holds a database connection.
-      return waits && !storeWriters.hasOutbox() ? fence : null;
+      return commitWaits && !storeWriters.hasOutbox() ? fence : null;
     }
   }
 
@@ -60,9 +60,9 @@ final class InterceptedWrites {
     if (bypass == null) {
       storeWriters.outbox().put(put);
     } else if (!put.tryHandleAsFill()) {
-      if (bypass.revokes() && !put.isFill()) {
-        Change change = put.change();
-        if (change.revokes()) {
+      if (bypass.revokesLeases() && !put.isFill()) {
+        Change change = put.toChange();
+        if (change.revokesLeases()) {
           cache.writes().revokeLeases(change);
         } else {
           cache.writes().stopSharingLoads(change.range());
@@ -95,7 +95,7 @@ final class InterceptedWrites {
   @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
     Bypass bypass = bypassForWrite(range);
     if (bypass != null) {
-      if (bypass.revokes()) {
+      if (bypass.revokesLeases()) {
         CommitRevocations.revokeInBackground(
             new CommitTarget(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
       }
@@ -103,7 +103,7 @@ final class InterceptedWrites {
     }
     storeWriters.outbox().beforeEviction(writes, range);
     if (WriteIntent.current() == WriteIntent.RECORD) {
-      return emptyResult(call);
+      return nothingEvictedResult(call);
     }
     boolean reports = call.getMethod().getReturnType() != void.class;
     boolean waits = reports || !writes.isBackground();
@@ -113,29 +113,31 @@ final class InterceptedWrites {
       Deleter counting =
           new FactoryDeleter(
               writer, cache.name(), count -> writer.statistics().incDeletesBy(cache.name(), count));
-      writes.inBackground(() -> cache.writes().evict(writes.change(range, null, counting)));
+      writes.startBackgroundWrite(
+          () -> cache.writes().evict(writes.newChange(range, null, counting)));
       countEviction(range);
     } else if (range.isPattern() && mayClearForWriter(range)) {
       AtomicInteger deleted = new AtomicInteger();
       writes.run(
-          writes.change(range, null, new FactoryDeleter(writer, cache.name(), deleted::set)), null);
+          writes.newChange(range, null, new FactoryDeleter(writer, cache.name(), deleted::set)),
+          null);
       writer.statistics().incDeletesBy(cache.name(), deleted.get());
       result = reports ? deleted.get() > 0 : null;
     } else if (directKey && !reports) {
-      writes.run(writes.change(range, null, writes.deleter()), null);
+      writes.run(writes.newChange(range, null, writes.deleter()), null);
       countEviction(range);
     } else if (directKey && mayProbe(range)) {
       ProbingDeleter probe = new ProbingDeleter(writer, cache.name(), range.bytes());
       result =
           writes.run(
-              writes.change(range, null, probe),
-              () -> probe.foundNothing ? countEviction(range) : call.proceed());
+              writes.newChange(range, null, probe),
+              () -> probe.foundNoValueOrLease ? countEviction(range) : call.proceed());
     } else {
-      result = writes.run(writes.change(range, null, writes.deleter()), call::proceed);
+      result = writes.run(writes.newChange(range, null, writes.deleter()), call::proceed);
     }
     CommitRevocations.add(
         new CommitTarget(writes, storeWriters, waits), writes.toEngineRange(range));
-    return result == null ? emptyResult(call) : result;
+    return result == null ? nothingEvictedResult(call) : result;
   }
 
   /**
@@ -194,7 +196,7 @@ final class InterceptedWrites {
     return null;
   }
 
-  static @Nullable Object emptyResult(MethodInvocation call) {
+  static @Nullable Object nothingEvictedResult(MethodInvocation call) {
     return call.getMethod().getReturnType() == boolean.class ? false : null;
   }
 }

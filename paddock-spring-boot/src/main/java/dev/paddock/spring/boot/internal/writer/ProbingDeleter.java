@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;
 
-  volatile boolean foundNothing;
+  volatile boolean foundNoValueOrLease;
 
   ProbingDeleter(WriterBinding writer, String name, byte[] key) {
     super(writer, name, count -> {});
@@ -48,7 +48,7 @@ final class ProbingDeleter extends FactoryDeleter {
                         connection.keyCommands().exists(List.of(FactoryTransport.wrap(all))))
             .thenCompose(
                 count -> {
-                  foundNothing = count == 0;
+                  foundNoValueOrLease = count == 0;
                   return count < 2
                       ? completedFuture(true)
                       : super.revoke(keys).thenApply(any -> true);

@@ -166,7 +166,7 @@ final class ProtectedRead {
   /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
     WriterRead read = beginRead();
-    WriterRead.Reply miss = read == null ? null : read.takeRejected(key);
+    WriterRead.Reply miss = read == null ? null : read.takeRejectedReply(key);
     EarlyRefreshHit due = null;
     if (miss != null) {
       miss.onLoad();

@@ -27,7 +27,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 public final class StoreWriters {
 
   private volatile WriteDecorator decorator = WriteDecorator.NONE;
-  private final WriterBinding.Shared shared;
+  private final WriterBinding.StoreContext storeContext;
   private final AdoptedStore store;
 
   /** The custom writers, held weakly because applications may create cache managers on demand. */
@@ -38,7 +38,8 @@ public final class StoreWriters {
 
   private StoreWriters(AdoptedStore store) {
     this.store = store;
-    this.shared = new WriterBinding.Shared(store, () -> decorator.recorder(), new AtomicBoolean());
+    this.storeContext =
+        new WriterBinding.StoreContext(store, () -> decorator.recorder(), new AtomicBoolean());
   }
 
   public static StoreWriters of(AdoptedStore store) {
@@ -46,7 +47,7 @@ public final class StoreWriters {
   }
 
   WriterBinding bind(RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
-    WriterBinding writer = WriterBinding.of(target, shared, prefixes);
+    WriterBinding writer = WriterBinding.of(target, storeContext, prefixes);
     if (writer.isDirect()) {
       standardWriter = writer;
     } else {
@@ -64,7 +65,7 @@ public final class StoreWriters {
   }
 
   /** Sets the outbox's hooks, and keeps the store open if its server or database changes. */
-  public void decorate(WriteDecorator decorator) {
+  public void setOutboxHooks(WriteDecorator decorator) {
     store.route().followAddressChanges();
     this.decorator = decorator;
   }
@@ -88,7 +89,7 @@ public final class StoreWriters {
     return all.stream().map(writer -> new AdoptedWrites(writer, cache)).toList();
   }
 
-  public Deleter deleterOn(FactoryRoute spare, String name) {
+  public Deleter standardWriterDeleter(FactoryRoute spare, String name) {
     WriterBinding writer = standardWriter;
     if (writer == null) {
       throw notAdopted(name);
@@ -116,7 +117,11 @@ public final class StoreWriters {
     lastStep.accept(spare::close);
     return CompletableFuture.allOf(
         unfinished.stream()
-            .map(cache -> cache.writes().resendUnconfirmed(deleterOn(spare.route(), cache.name())))
+            .map(
+                cache ->
+                    cache
+                        .writes()
+                        .resendUnconfirmed(standardWriterDeleter(spare.route(), cache.name())))
             .toArray(CompletableFuture[]::new));
   }
 }

@@ -35,7 +35,7 @@ record UnprotectedKey(
     boolean loads = call.getArguments().length == 5;
     WriterRead lookup = WriterRead.current();
     if (lookup != null) {
-      lookup.onBypass(key, loads ? null : observation);
+      lookup.onUnprotectedRead(key, loads ? null : observation);
     }
     if (loads && (storeWriters.hasOutbox() || (observation != null && !mayLock(call)))) {
       return getThenLoad(call.getArguments());

@@ -35,17 +35,17 @@ public abstract sealed class WriterBinding {
   private final RedisCacheWriter withoutStatistics;
   private final CacheStatisticsCollector statistics;
   private final AdoptedStore store;
-  private final Shared shared;
+  private final StoreContext storeContext;
   private final Placement placement;
   private final Function<String, @Nullable String> prefixes;
-  private final boolean background;
+  private final boolean targetWritesInBackground;
   private final int scanBatchSize;
 
-  record Shared(
+  record StoreContext(
       AdoptedStore store, Supplier<OutboxRecorder> recorder, AtomicBoolean warnedOfRevocation) {}
 
   static WriterBinding of(
-      RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
+      RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
     return SpringInternals.isDefaultWriter(target) && shared.store().route().isPlain()
         ? new Direct(target, shared, prefixes)
         : new Indirect(target, shared, prefixes);
@@ -53,7 +53,7 @@ public abstract sealed class WriterBinding {
 
   private WriterBinding(
       RedisCacheWriter target,
-      Shared shared,
+      StoreContext storeContext,
       Function<String, @Nullable String> prefixes,
       Placement placement) {
     boolean standard = SpringInternals.isDefaultWriter(target);
@@ -61,11 +61,11 @@ public abstract sealed class WriterBinding {
     this.withoutStatistics =
         standard ? target.withStatisticsCollector(CacheStatisticsCollector.none()) : target;
     this.statistics = SpringInternals.statistics(target);
-    this.store = shared.store();
-    this.shared = shared;
+    this.store = storeContext.store();
+    this.storeContext = storeContext;
     this.placement = placement;
     this.prefixes = prefixes;
-    this.background = SpringInternals.writesInBackground(target);
+    this.targetWritesInBackground = SpringInternals.writesInBackground(target);
     this.scanBatchSize = SpringInternals.scanBatchSize(target);
   }
 
@@ -87,7 +87,7 @@ public abstract sealed class WriterBinding {
   }
 
   void warnOfFailedRevocation() {
-    if (!shared.warnedOfRevocation().getAndSet(true)) {
+    if (!storeContext.warnedOfRevocation().getAndSet(true)) {
       Logs.of(WriterBinding.class)
           .warn(
               "Paddock could not revoke a lease. Its shard may be down, or a custom connection factory"
@@ -97,7 +97,7 @@ public abstract sealed class WriterBinding {
   }
 
   OutboxRecorder recorder() {
-    return shared.recorder().get();
+    return storeContext.recorder().get();
   }
 
   FactoryRoute route() {
@@ -109,7 +109,7 @@ public abstract sealed class WriterBinding {
   }
 
   boolean targetWritesInBackground() {
-    return background;
+    return targetWritesInBackground;
   }
 
   /** Returns whether Paddock sends this writer's puts and evictions in the background. */
@@ -145,7 +145,8 @@ public abstract sealed class WriterBinding {
 
   /** Spring's own writer on a plain connection factory. The engine reads and writes its values. */
   private static final class Direct extends WriterBinding {
-    Direct(RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
+    Direct(
+        RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
       super(target, shared, prefixes, Placement.DIRECT);
     }
 
@@ -172,7 +173,8 @@ public abstract sealed class WriterBinding {
 
   /** A custom writer or factory. The engine knows neither the server nor the TTL of its values. */
   private static final class Indirect extends WriterBinding {
-    Indirect(RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
+    Indirect(
+        RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
       super(target, shared, prefixes, Placement.SIGNALLED);
       route().expectSignalledLoads();
       Capabilities.describeMissingMethod(RedisCacheWriter.class, "remove", "clean")

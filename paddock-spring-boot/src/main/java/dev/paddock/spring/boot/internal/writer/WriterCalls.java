@@ -51,7 +51,7 @@ public final class WriterCalls {
         WriteIntent.current() == WriteIntent.RECORD
             && call.getArguments().length == 2
             && call.getMethod().getReturnType().isPrimitive();
-    return skipped ? InterceptedWrites.emptyResult(call) : call.proceed();
+    return skipped ? InterceptedWrites.nothingEvictedResult(call) : call.proceed();
   }
 
   /** Serves a method whose first arguments are a cache's name and a key or pattern. */
@@ -131,7 +131,8 @@ public final class WriterCalls {
 
   /** Returns whether a put stores the result of a {@code @Cacheable} method or other loader. */
   private static boolean isFill(@Nullable WriterRead lookup, byte[] key) {
-    return WriteIntent.current() == WriteIntent.FILL || (lookup != null && lookup.hasBypassed(key));
+    return WriteIntent.current() == WriteIntent.FILL
+        || (lookup != null && lookup.hasReadUnprotected(key));
   }
 
   /** Applies {@code time-to-live} and {@code jitter} to the arguments of a writer's method. */

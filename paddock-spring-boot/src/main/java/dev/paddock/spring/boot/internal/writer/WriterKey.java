@@ -38,7 +38,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
 
   /** Returns whether a loaded value may be stored only under a lease, as the outbox requires. */
   boolean needsLeaseToStore() {
-    return writer.recorder().checksValues();
+    return writer.recorder().checksStaleness();
   }
 
   /** Starts checking that no commit has outdated the data that this thread's load will read. */

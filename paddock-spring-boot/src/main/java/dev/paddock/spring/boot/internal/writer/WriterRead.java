@@ -78,13 +78,13 @@ public final class WriterRead {
   private volatile @Nullable Reply reply;
   private final Thread reader = Thread.currentThread();
   private volatile @Nullable Thread replyThread;
-  private int reads;
+  private int readCount;
   private volatile @Nullable AdoptedCache accessedCache;
   private byte @Nullable [] valueToReplay;
   private @Nullable Reply syncReply;
   private @Nullable Reply rejectedReply;
   private boolean receivedSharedValue;
-  private volatile byte @Nullable [] bypassedKey;
+  private volatile byte @Nullable [] unprotectedKey;
   private volatile @Nullable Observation observation;
 
   public WriterRead(Cache cache, Object key) {
@@ -113,7 +113,7 @@ public final class WriterRead {
   public WriterRead replaying(byte[] value) {
     WriterRead again = new WriterRead(cache, key);
     again.valueToReplay = value;
-    again.reads = reads;
+    again.readCount = readCount;
     again.reply = reply;
     return again;
   }
@@ -121,12 +121,12 @@ public final class WriterRead {
   /** Returns the value given to {@link #replaying}, or null if this read must go to Redis. */
   byte @Nullable [] onRead(byte[] key) {
     if (valueToReplay == null) {
-      reads++;
+      readCount++;
       return null;
     }
     // Compare keys only if the original lookup made several reads. A single read needs no check,
     // which could fail because a computed key prefix may differ on this thread.
-    return reads == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
+    return readCount == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
         ? valueToReplay
         : null;
   }
@@ -161,7 +161,7 @@ public final class WriterRead {
     return receivedSharedValue;
   }
 
-  @Nullable Reply takeRejected(byte[] key) {
+  @Nullable Reply takeRejectedReply(byte[] key) {
     Reply first = rejectedReply;
     if (first == null || !Arrays.equals(first.writerKey().key(), key)) {
       return null;
@@ -171,7 +171,7 @@ public final class WriterRead {
   }
 
   /** Returns whether this is the Redis client's thread that delivered the reply. */
-  public boolean onClientThread() {
+  public boolean isOnClientThread() {
     return Thread.currentThread().equals(replyThread) && !reader.equals(replyThread);
   }
 
@@ -180,17 +180,17 @@ public final class WriterRead {
     return valueToReplay != null || rejectedReply != null;
   }
 
-  void onBypass(byte[] key, @Nullable Observation counts) {
-    bypassedKey = key;
+  void onUnprotectedRead(byte[] key, @Nullable Observation counts) {
+    unprotectedKey = key;
     observation = counts;
   }
 
-  public boolean isBypassed() {
-    return bypassedKey != null;
+  public boolean isUnprotected() {
+    return unprotectedKey != null;
   }
 
-  boolean hasBypassed(byte[] key) {
-    return Arrays.equals(bypassedKey, key);
+  boolean hasReadUnprotected(byte[] key) {
+    return Arrays.equals(unprotectedKey, key);
   }
 
   /** Returns the counters to which the caller reports its load in observe mode, or else null. */
@@ -215,7 +215,7 @@ public final class WriterRead {
   }
 
   public boolean reachedWriter() {
-    return reads > 0;
+    return readCount > 0;
   }
 
   public @Nullable Reply reply() {

@@ -134,7 +134,7 @@ final class ValueTypesTest {
 
   private static ValueTypes instance(ValueCodecs codecs, Type... declared) {
     ValueTypes types = new ValueTypes("things");
-    types.open(codecs, 0, Item.class.getClassLoader(), List.of(Item.class.getPackageName()));
+    types.configure(codecs, 0, Item.class.getClassLoader(), List.of(Item.class.getPackageName()));
     for (Type type : declared) {
       types.declare(type, "Things.find");
     }
