@@ -247,7 +247,6 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return result;
   }
 
-  /** Subtracts the allowance for clock drift, which is 1% plus 2 ms. */
   static long validMillis(long leaseMillis) {
     return leaseMillis - (leaseMillis + 99) / 100 - 2;
   }

@@ -98,7 +98,7 @@ final class RedisMarkerStore implements MarkerStore {
 
   /**
    * Returns the key of the log of tag invalidations, which must be in the {@link Marker}'s slot. It
-   * is the marker's key with a hash tag appended, or prepended if appending gives the wrong slot.
+   * appends a hash tag to the marker's key, or prepends the tag if appending gives the wrong slot.
    */
   private static byte[] logKey(byte[] marker) {
     byte[] inFront = ValueForm.NATIVE.leaseKey(marker);

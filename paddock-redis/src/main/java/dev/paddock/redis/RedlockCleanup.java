@@ -18,7 +18,7 @@ final class RedlockCleanup {
   private static final long MAX_BACKOFF_MILLIS = 1_000;
 
   private final RedlockGroup group;
-  // The deadline of each pending release. Repeated requests share one retry loop.
+  // Repeated requests for the same release share one entry, and so one retry loop.
   private final ConcurrentHashMap<PendingRelease, Long> pending = new ConcurrentHashMap<>();
 
   private record PendingRelease(RedlockServer server, String name, String owner) {}

@@ -84,7 +84,6 @@ final class RedlockGroup {
     return environment;
   }
 
-  /** Returns the timeout of one request to one server. */
   long timeoutNanos() {
     return timeoutNanos;
   }

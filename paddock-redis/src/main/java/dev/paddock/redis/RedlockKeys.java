@@ -34,7 +34,6 @@ final class RedlockKeys {
     };
   }
 
-  /** Returns the keys for a script that works on the server's state instead of a lease. */
   static byte[][] ofServer() {
     return new byte[][] {EPOCH_KEY.clone(), COUNTERS_KEY.clone(), EPOCH_KEY.clone()};
   }

@@ -26,7 +26,6 @@ final class RedlockRound<T> {
   interface Listener<T> {
     void onResult(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
 
-    /** Receives a reply that arrived after the timeout or the end of the round. */
     default void onLateReply(RedlockServer server, T reply) {}
   }
 

@@ -106,7 +106,6 @@ final class RedlockServer {
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
   }
 
-  /** Calls a script, or fails without sending it if the server has a {@link #misconfiguration}. */
   <T> CompletionStage<T> callIfEligible(
       ScriptText script,
       String operation,

@@ -32,8 +32,9 @@ final class ServerClocks {
    * reported it lately. One timer serves all servers. It stops after an idle period, and the next
    * use restarts it.
    *
-   * markInUse sets `used` and then reads `timerRunning`, while the timer clears `timerRunning` and
-   * then reads `used`. At least one sees the other's write, so a server in use always has a timer.
+   * markInUse sets `recentlyUsed` and then reads `timerRunning`, while the timer clears
+   * `timerRunning` and then reads `recentlyUsed`. At least one sees the other's write, so a server
+   * in use always has a timer.
    */
   static final long SYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
   static final long SYNC_ON_USE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -67,7 +68,6 @@ final class ServerClocks {
     return Math.floorDiv((sample == null ? latestSample : sample).microsAt(now), 1000);
   }
 
-  /** Returns a lower bound for the current time of the key's server, in epoch milliseconds. */
   long earliestMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
@@ -218,7 +218,7 @@ final class ServerClocks {
     }
   }
 
-  /** At {@code receivedNanos}, the server's clock was within [micros, micros + widthMicros]. */
+  /** The server's time at {@code receivedNanos}, as a lower bound and an uncertainty above it. */
   record Sample(long micros, long widthMicros, long receivedNanos) {
     static Sample of(long sentNanos, long receivedNanos, long serverMicros, long resolutionMicros) {
       long roundTrip = Math.max(0, receivedNanos - sentNanos) / 1000;

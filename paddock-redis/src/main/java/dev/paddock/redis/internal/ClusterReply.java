@@ -34,7 +34,7 @@ public record ClusterReply(Kind kind, String host, int port) {
   private static final Pattern READ_ONLY =
       Pattern.compile("(?<![A-Za-z0-9_])READONLY(?![A-Za-z0-9_])");
 
-  /** The prefix that a script adds to an error if it has already written something. */
+  /** Matches the prefix that a script adds to an error if it has already written something. */
   private static final Pattern PARTIAL =
       Pattern.compile("(?<![A-Za-z0-9_])PARTIAL(?![A-Za-z0-9_])");
 

@@ -10,7 +10,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Decides when the connections to a server are replaced. Thread-safe. */
 public final class ConnectionPolicy {
-  /** The most commands that may be queued for one server or awaiting its reply. */
   public static final int MAX_PENDING = 500_000;
 
   private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);

@@ -79,7 +79,7 @@ public final class OpenFailures {
             .filter(each -> errorReply(Causes.of(each)) != null)
             .findFirst()
             .orElse(failures.get(failures.size() - 1));
-    // The message must contain "Redis Sentinel", as Lettuce's does, because reason() looks for it.
+    // Include "Redis Sentinel", as Lettuce does. This class detects Sentinel failures by that text.
     return new IllegalStateException("no Redis Sentinel answered", cause);
   }
 
@@ -177,7 +177,6 @@ public final class OpenFailures {
         : secrets.summary(root);
   }
 
-  /** Returns whether the connection closed before the client had a reply. */
   public static boolean isClosedEarly(Throwable failed) {
     return Causes.of(failed).stream()
         .anyMatch(

@@ -17,7 +17,7 @@ public interface PubSubConnection {
 
   @FunctionalInterface
   interface Connector {
-    /** Starts to connect, without blocking, and later reports {@code opened} or {@code failed}. */
+    /** Starts to connect without blocking, and reports success or failure to {@code events}. */
     void connect(Events events);
   }
 
@@ -30,7 +30,6 @@ public interface PubSubConnection {
     /** Called when the server has confirmed or ended a subscription. */
     void confirmed(byte[] channel, boolean subscribed);
 
-    /** Called when the server has answered the last command for a channel with an error. */
     void rejected(byte[] channel, String error);
 
     /** Called when the connection is lost or could not be opened. Only the first call counts. */

@@ -48,7 +48,6 @@ public record RedisAddress(
   /** A host name or IP address (IPv6 in brackets), and a port. */
   public record Host(String name, int port) {}
 
-  /** How much of the server's certificate is verified. */
   public enum Verification {
     FULL,
     CA,

@@ -79,7 +79,6 @@ public final class Router<N> {
     }
   }
 
-  /** How a command is sent. */
   public enum Mode {
     PLAIN,
     /** Preceded by ASKING. */

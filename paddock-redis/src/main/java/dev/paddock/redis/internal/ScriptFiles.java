@@ -27,9 +27,7 @@ public final class ScriptFiles {
   /** Maps each field reference, such as {@code NOTE.first}, to its position as a Lua literal. */
   private static final Map<String, String> POSITIONS = positions();
 
-  /**
-   * The Lua functions that cache and lock scripts share. They replace the line "-- commands.lua".
-   */
+  /** Lua functions for both cache and lock scripts. They replace the line "-- commands.lua". */
   private static final String SHARED_FUNCTIONS = resource("commands.lua");
 
   private ScriptFiles() {}

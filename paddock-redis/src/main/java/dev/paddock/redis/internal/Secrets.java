@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Passwords that a credentials provider supplies later are not known here.
  */
 public final class Secrets {
-  /** The message that is shown instead of a text that contains a password. */
   public static final String HIDDEN = "the reason is not shown, because it contains the password";
 
   private final List<String> passwords;

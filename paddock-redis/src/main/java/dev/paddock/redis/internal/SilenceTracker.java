@@ -30,9 +30,6 @@ public final class SilenceTracker {
   private volatile long lastProgressNanos;
   private volatile int lastValueBytes;
 
-  /**
-   * Creates a tracker. {@code pendingCommands} supplies the number of commands that await a reply.
-   */
   public SilenceTracker(Environment environment, long timeoutNanos, IntSupplier pendingCommands) {
     this.environment = environment;
     this.timeoutNanos = timeoutNanos;

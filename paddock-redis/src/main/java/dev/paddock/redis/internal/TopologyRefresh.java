@@ -24,7 +24,7 @@ public final class TopologyRefresh {
   private final Supplier<CompletionStage<?>> topologyReader;
   private final AtomicInteger requests = new AtomicInteger();
 
-  /** Creates an instance. {@code read} starts on the executor and must report its own failures. */
+  /** The {@code topologyReader} is called on the executor and must report its own failures. */
   public TopologyRefresh(
       Environment environment, Executor executor, Supplier<CompletionStage<?>> topologyReader) {
     this.environment = environment;

@@ -36,10 +36,7 @@ public final class PaddockEndpointAutoConfiguration {
     return new PaddockEndpoint(beans, hotKeys, () -> leasesHeld(beans));
   }
 
-  /**
-   * Returns the leases of existing lock beans only, because creating a lazy one would open a
-   * connection.
-   */
+  /** Returns the held leases. Skips lazy lock beans that do not exist yet, to avoid connecting. */
   private static List<Lease> leasesHeld(ConfigurableListableBeanFactory beans) {
     return Beans.existing(beans, LeaseLock.class).stream()
         .flatMap(lock -> lock.held().stream())

@@ -64,7 +64,7 @@ public final class PaddockLockRegistry
   private final String prefix;
   private final RegistrySettings settings;
 
-  // Each lock holds a strong reference to its map key, so its entry lives as long as the lock.
+  // A lock strongly references its name, the weak key here, so its entry lasts as long as the lock.
   private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
   private volatile boolean renewsTimedLocks;
 

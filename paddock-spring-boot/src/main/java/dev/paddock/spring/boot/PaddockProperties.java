@@ -74,7 +74,7 @@ public final class PaddockProperties {
 
   /**
    * Which JSON library encodes values: auto (Jackson 3 on Spring Boot 4, Jackson 2 on Spring Boot
-   * 3), jackson3 or jackson2, auto by default.
+   * 3), jackson3 or jackson2, auto by default. If only one is present, auto uses it.
    */
   private Json json = Json.AUTO;
 
@@ -211,7 +211,7 @@ public final class PaddockProperties {
 
   /**
    * {@code json}: Which JSON library encodes values: auto (Jackson 3 on Spring Boot 4, Jackson 2 on
-   * Spring Boot 3), jackson3 or jackson2, auto by default.
+   * Spring Boot 3), jackson3 or jackson2, auto by default. If only one is present, auto uses it.
    */
   public Json getJson() {
     return json;

@@ -137,7 +137,6 @@ public final class SpringInternals {
                 "background writes are neither ordered nor replayed"));
   }
 
-  /** Returns whether a default writer may lock its cache while it loads a value. */
   public static boolean mayLock(RedisCacheWriter writer) {
     return !Duration.ZERO.equals(
         readField(
