@@ -6,7 +6,7 @@ package dev.paddock.spi;
 
 /** The result of renewing a fill lease with {@link FillStore#extend}. */
 public enum ExtendOutcome {
-  /** The lease now lasts its full duration from when the store executed the request. */
+  /** The lease now lasts at least the requested time from when the store renewed it. */
   EXTENDED,
   /**
    * The lease no longer belongs to this owner, because it was released or another owner took over.

@@ -142,8 +142,8 @@ public interface FillStore {
   HintSubscription watch(byte[] space, ChangeListener listener);
 
   /**
-   * Renews a lease, so that it lasts its full duration from now. It never shortens or recreates a
-   * lease, and is idempotent.
+   * Renews a lease, so that it lasts at least its full duration from now. It never shortens or
+   * recreates a lease, and is idempotent.
    *
    * @param owner the owner from the {@link AcquireRequest}
    * @param epoch the epoch in which the lease was granted

@@ -19,8 +19,9 @@ import java.util.List;
  *     returns all others
  * @param foreground the permits that it needs for loads with waiting callers
  * @param wanted the permits that it needs in total, including background refreshes
- * @param waits alphanumeric tokens to pass on to other processes. Those that start with {@code F}
- *     concern only processes with refreshes
+ * @param waits alphanumeric tokens that tell other processes what this one is waiting for. One that
+ *     starts with {@code F} (foreground) identifies a key that a caller waits for. Only processes
+ *     with refreshes need that token, to give the key's refresh priority.
  * @param knownProcesses the number of processes it last saw; 0 if it is joining
  * @param membershipMillis how long it counts as one of the processes; 0 to leave
  */

@@ -179,7 +179,6 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return reply;
   }
 
-  /** A new etcd lease. It is not {@code wanted} if the acquisition was abandoned meanwhile. */
   private record GrantedLease(long id, long ttlSeconds, boolean wanted) {}
 
   private CompletableFuture<LeaseReply> putKeyIfAbsent(

@@ -21,7 +21,6 @@ final class KeyTtl {
    *   to an etcd lease that the key is about to leave.
    */
 
-  /** A numbered attempt to attach the key to a new etcd lease of the given duration. */
   record Move(long number, long millis) {}
 
   private final Environment environment;

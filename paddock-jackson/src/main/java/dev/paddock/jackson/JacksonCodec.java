@@ -111,7 +111,7 @@ public final class JacksonCodec<V> implements Codec<V> {
 
   /**
    * Creates a codec for a non-generic class, using your own mapper. The mapper's settings apply,
-   * except that trailing tokens are always rejected.
+   * except that trailing tokens are always rejected and error locations never include the JSON.
    *
    * @param mapper the mapper, without default typing
    * @return a codec with schema version 0
@@ -132,7 +132,7 @@ public final class JacksonCodec<V> implements Codec<V> {
 
   /**
    * Creates a codec for a generic type, using your own mapper. The mapper's settings apply, except
-   * that trailing tokens are always rejected.
+   * that trailing tokens are always rejected and error locations never include the JSON.
    *
    * @param mapper the mapper, without default typing
    * @return a codec with schema version 0

@@ -132,7 +132,7 @@ final class CustomHandlerExecutor {
   }
 
   private void run(Call call) {
-    // Free the slot on a timeout too, so that a hung handler does not count against MAX_RUNNING.
+    // Free the slot on a timeout too, so that a hung handler does not occupy it forever.
     var unused =
         call.done.whenComplete(
             (result, error) -> {

@@ -63,7 +63,6 @@ public final class FencedRow {
   private final List<String> values;
   private final FencedRowSql sql;
 
-  /** A writer for the same table that sets only the two fence columns. */
   private final FencedRow fenceOnly;
 
   private FencedRow(

@@ -255,7 +255,6 @@ public final class FlightTable<K, V> {
         && !cache.loadsOnExecutor();
   }
 
-  /** Runs a call's loader without reading, sharing or storing anything. */
   public void loadDirectly(Call<K, V> call, Loader<K, V> loader) {
     LoadRun<K, V> run =
         new LoadRun<>(
@@ -294,7 +293,6 @@ public final class FlightTable<K, V> {
         });
   }
 
-  /** Answers with a value loaded during an outage. Returns false if none is usable. */
   public boolean serveOutageValue(Call<K, V> call) {
     LoadedValue<V> kept =
         call.refresh || !call.options.isStaleAllowed()

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 public interface GrantObserver {
   GrantObserver NONE = (stored, timeToLive, loadNanos) -> {};
 
-  /** Returns whether the loaded bytes may be stored. */
   default boolean accepts(byte[] bytes) {
     return true;
   }

@@ -56,12 +56,11 @@ public final class GrantedLoad<K, V> implements Grant {
 
   /** Returns false if this process has changed the key since the load began. */
   public boolean isCurrent() {
-    // Avoid attempt.isCurrent(): its change counters are shared between keys, so a large
-    // transaction's writes to other keys would look like a change to this one.
+    // Do not use the attempt's change counter. It is shared between keys, so a large transaction's
+    // writes to other keys would look like a change to this one.
     return !(attempt.keyChangedLocally || attempt.unregistered) || attempt.flight.isJoinable();
   }
 
-  /** Records that the caller has found a value, and will not run its method. */
   public void markAvoided() {
     attempt.loadAvoided = true;
   }
@@ -82,7 +81,6 @@ public final class GrantedLoad<K, V> implements Grant {
     return attempt.epoch();
   }
 
-  /** Delays storing the value until the given write, which the loader made, has completed. */
   public void fillAfter(CompletableFuture<?> write) {
     ownWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
   }

@@ -67,7 +67,6 @@ final class Hedging<K, V> {
   private LeaseTerms leaseTerms = LeaseTerms.NONE;
   private int hedges;
 
-  /** Whether the callers have already waited for an earlier load of the key. */
   private boolean followsEarlierLoad;
 
   private CompletionStage<?> statusUpdates = CompletableFuture.completedFuture(true);
@@ -187,7 +186,6 @@ final class Hedging<K, V> {
         .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
   }
 
-  /** Records that a new caller waits for the lease holder's load. */
   void onJoined(Call<K, V> call) {
     if (holder != null) {
       call.history().addLoad(holder.epoch, holder.seq, holder.status.hedges() > 0);
@@ -236,7 +234,6 @@ final class Hedging<K, V> {
     return leaves;
   }
 
-  /** Returns whether a caller may wait for one more load. */
   boolean mayWait(Call<K, V> call) {
     return !policy.isAdaptive() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
@@ -393,7 +390,6 @@ final class Hedging<K, V> {
     callers.endWait(call, WaitEnd.ANSWERED);
   }
 
-  /** Returns whether anybody but the caller that runs the load would get its result. */
   boolean isAwaited(Call<K, V> loadingCall) {
     return callers.all().stream().anyMatch(call -> call != loadingCall && !call.hasEnded())
         || formerWaiters.stream().anyMatch(each -> !each.call.hasEnded());

@@ -30,7 +30,6 @@ public final class KeysInDoubt {
   private final String cacheName;
   private final ConfirmLoads confirmLoads;
 
-  /** When this process last noticed that each key had been deleted without Paddock. */
   private final LruMap<StoreKey, Long> deletes = new LruMap<>(MAX_KEYS);
 
   private final AtomicBoolean anyDeleteNoticed = new AtomicBoolean();

@@ -44,7 +44,7 @@ final class LeaseRequests<K, V> {
   /** The tags' versions, read just before the latest load; null if unused or the read failed. */
   volatile @Nullable MarkerSnapshot markers;
 
-  /** Whether the callers may borrow the lease instead of waiting, should it be taken. */
+  /** Whether the callers may load under another holder's lease instead of waiting for it. */
   volatile boolean mayBorrowLease;
 
   private long sentNanos;

@@ -40,7 +40,6 @@ final class LoadAttempt<K, V> {
       return loader instanceof BulkLoad;
     }
 
-    /** Tells a batch not to wait for this key. */
     void skip() {
       if (loader instanceof BulkLoad<K, V> batch) {
         batch.stopWaitingFor(call.storeKey);
@@ -289,7 +288,6 @@ final class LoadAttempt<K, V> {
     return !unregistered && expectedChangeCount.get() == cache.local().stamp(key);
   }
 
-  /** Keeps the loader's own write to the key from counting as an invalidation. */
   void ignoreOneChange() {
     expectedChangeCount.incrementAndGet();
   }

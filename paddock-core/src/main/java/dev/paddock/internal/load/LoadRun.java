@@ -49,7 +49,6 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private boolean interrupted;
   private boolean givenUp;
 
-  /** The encoded value, which {@link LoadAttempt} sets after the loader has returned. */
   EntryCoder.@Nullable Payload payload;
 
   /** The load's permits; null if the load skips the cache and uses {@link #callerPermits}. */

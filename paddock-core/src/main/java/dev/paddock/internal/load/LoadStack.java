@@ -50,7 +50,6 @@ public final class LoadStack {
     }
   }
 
-  /** Returns the fleet-wide permits that a call on this thread may borrow. */
   static List<Permit> permits() {
     Frame frame = TOP.get();
     return frame == null ? List.of() : frame.permits;

@@ -88,7 +88,6 @@ public final class NextAttempt {
     this.storeIsBack = storeIsBack;
   }
 
-  /** Prepares the call to move to another flight, away from an overdue load or a hedge. */
   void leaveLoad() {
     missExpected = true;
     forceIfRefresh();

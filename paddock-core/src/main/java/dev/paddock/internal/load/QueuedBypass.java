@@ -23,7 +23,6 @@ final class QueuedBypass<K, V> {
     this.hasValue = parts.table().waitPolicy.recentUnstored.watchForValue(parts.key());
   }
 
-  /** Ends the flight and returns true if its caller no longer needs a load of its own. */
   boolean tryLeave() {
     // Stay queued if this load has joined a batch. Also stay if it holds the lease, because other
     // callers then wait for its result.

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * load.
  */
 final class Receipts {
-  /** Limits the unexpired receipts that this process requests for loads without waiters. */
+  /** The most receipts that this process keeps at a time for loads that nobody waited for. */
   private static final int MAX_UNCONTENDED_RECEIPTS = 1_000;
 
   /** A receipt expires this long before its value, so an expiry never looks like a delete. */

@@ -23,7 +23,6 @@ enum UnstoredOutcome {
     this.weight = weight;
   }
 
-  /** Returns how many loads had this outcome, given how much the store's counter has grown. */
   long countIn(long amount) {
     return amount / weight % FAILED.weight;
   }

@@ -36,7 +36,7 @@ final class WaitHistory {
     loads++;
   }
 
-  /** Returns how often loads without a lease were hedged. A lease's count is kept in the store. */
+  /** Returns the hedge count for loads without a lease, which the store cannot track. */
   int hedgesWithoutLease() {
     return hedgesWithoutLease;
   }
