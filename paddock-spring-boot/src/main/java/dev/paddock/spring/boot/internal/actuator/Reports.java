@@ -129,8 +129,8 @@ final class Reports {
       settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
     }
     ProtectionMode mode = protectionSwitch.get(name);
-    // Give TTL advice only for a RedisCache whose values expire. Other caches, such as coordinated
-    // ones whose values Paddock does not write, have a null expiry.
+    // Give TTL advice only for a RedisCache whose values expire. For any other kind of cache,
+    // `expiry` is null.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;

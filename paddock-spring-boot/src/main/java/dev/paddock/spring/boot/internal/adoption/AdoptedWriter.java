@@ -52,7 +52,6 @@ public final class AdoptedWriter implements MethodInterceptor {
     return (RedisCacheWriter) factory.getProxy(type.getClassLoader());
   }
 
-  /** Returns the interceptor of a writer that {@link #around} has returned, or else null. */
   static @Nullable AdoptedWriter of(@Nullable Object writer) {
     if (writer instanceof RedisCacheWriter && writer instanceof Advised proxy) {
       var advisors = proxy.getAdvisors();

@@ -226,7 +226,7 @@ public final class Adoption implements AutoCloseable {
             () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
   }
 
-  /** Closes the stores of stopped factories so that they do not pile up. Keeps outbox stores. */
+  /** Closes and removes the stores of stopped factories, except stores that have an outbox. */
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
@@ -316,7 +316,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Gets or opens the store for a cache-aside. Returns null if no store can be opened now. */
+  /** Gets or opens the store for a cache-aside or coordinated cache. Returns null if it cannot. */
   public @Nullable AdoptedStore storeOf(RedisConnectionFactory given) {
     RedisConnectionFactory factory = stores.containsKey(given) ? given : interception.unwrap(given);
     AdoptedStore known = existingStore(factory);

@@ -9,7 +9,6 @@ import org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCust
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Applies {@link BootManagers} to the cache manager of Spring Boot 4. */
 @Configuration(proxyBeanMethods = false)
 final class Boot4ManagerConfiguration {
   Boot4ManagerConfiguration() {}

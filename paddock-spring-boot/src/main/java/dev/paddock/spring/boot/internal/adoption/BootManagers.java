@@ -39,7 +39,6 @@ public final class BootManagers implements ImportSelector {
         name + ".RedisCacheManagerBuilderCustomizer", BootManagers.class.getClassLoader());
   }
 
-  /** Wraps Spring's default writer. A custom writer is left unchanged. */
   static void customize(RedisCacheManagerBuilder builder, PaddockProperties properties) {
     RedisCacheWriter writer = SpringInternals.writerOf(builder);
     if (writer != null

@@ -50,7 +50,8 @@ public final class FactoryStores {
    * Returns the store for Paddock's own caches. They read on any thread, so they cannot follow a
    * factory that chooses a server or database for each calling thread.
    *
-   * @param forManager whether the caches replace Spring's, which would have followed that choice
+   * @param forManager whether Paddock's cache manager uses the store. That manager caches nothing
+   *     if the factory may choose by thread
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {

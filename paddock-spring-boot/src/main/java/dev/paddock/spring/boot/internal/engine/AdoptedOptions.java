@@ -47,7 +47,7 @@ public final class AdoptedOptions {
   public static final Set<String> PER_CACHE_PROPERTIES =
       Set.of("time-to-live", "jitter", "early-refresh", "early-refresh-at");
 
-  /** Those of {@link #INHERITED_PROPERTIES} that a coordinated cache ignores. */
+  /** The {@link #INHERITED_PROPERTIES} that a coordinated cache ignores. */
   public static final Set<String> IGNORED_WHEN_COORDINATED =
       Set.of("max-queued-invalidations", "return-when-queued");
 
@@ -111,7 +111,6 @@ public final class AdoptedOptions {
     return part != null && part < 1;
   }
 
-  /** Describes each setting that is dropped because it conflicts with another. */
   public List<String> conflicts() {
     List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflicts());
     if (hasEarlyRefresh() && hasEarlyRefreshAt()) {
@@ -138,7 +137,7 @@ public final class AdoptedOptions {
             each -> !INHERITED_PROPERTIES.contains(each) && !PER_CACHE_PROPERTIES.contains(each));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
     if (!hasMaxWait) {
-      // Without max-wait, a caller whose wait times out runs its method.
+      // Report "fail" as "run-method": without max-wait, a timed-out waiter runs its method.
       settings.replace("otherwise", "fail", "run-method");
     }
     if (coordinated) {

@@ -21,7 +21,7 @@ final class AdoptedWording extends PropertyWording {
       this.timeoutAdvice = timeoutAdvice;
     }
 
-    /** Keeps the Java name {@code maxConcurrentLoads}, because no property sets it here. */
+    /** Leaves {@code maxConcurrentLoads} as is, because adopted caches have no such property. */
     @Override
     protected String name(String term) {
       return term.equals("maxConcurrentLoads") ? term : super.name(term);

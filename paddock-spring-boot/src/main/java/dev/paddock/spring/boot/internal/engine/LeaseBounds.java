@@ -48,7 +48,8 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
             .ifPresent(weakestFirst::add);
       }
     }
-    // `dropped` is a bit mask over weakestFirst, so counting up drops the weakest settings first.
+    // Try each subset of settings to drop until the rest are consistent. `dropped` is a bit mask
+    // over weakestFirst, so the settings with the lowest priority are dropped first.
     for (int dropped = 0; ; dropped++) {
       Map<String, Duration> values = new HashMap<>();
       List<Setting> losers = new ArrayList<>();

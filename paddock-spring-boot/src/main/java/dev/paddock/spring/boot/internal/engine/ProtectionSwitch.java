@@ -81,7 +81,6 @@ public final class ProtectionSwitch
     }
   }
 
-  /** A mode that was set at runtime, and the configured modes at that moment. */
   private record Switch(ProtectionMode mode, ConfiguredModes configuredAtSwitch, long sequence) {
     /** Returns the mode that was set, unless a later property refresh reduced protection. */
     ProtectionMode effectiveMode(List<String> names, ConfiguredModes now) {

@@ -215,7 +215,7 @@ public final class ForeignCaches {
         : AopUtils.isAopProxy(node) || LOCAL_CLASSES.contains(node.getClass().getName());
   }
 
-  /** Returns the names of the coordinated caches that have a {@link CacheBehavior} so far. */
+  /** Lists only the caches for which a call has already created a {@link CacheBehavior}. */
   public List<String> names() {
     Shared known = shared.get();
     return known == null

@@ -80,7 +80,7 @@ final class LeaseRevoker extends KeyDeleter {
     return false;
   }
 
-  /** Skips keys without {@link KeyRange#SIGNAL_PREFIX}, which coordinated caches never lease. */
+  /** Revokes only keys with {@link KeyRange#SIGNAL_PREFIX}. Coordinated caches lease no others. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     return isReachable()

@@ -145,7 +145,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     return method;
   }
 
-  /** Describes the caller. The first call captures the trace, so must be on the caller's thread. */
+  /** Returns the caller. Call this first on the caller's thread, whose state it captures. */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -466,7 +466,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
   }
 
-  /** Reports a miss to the summary if protection is on. The cache is null for a protected miss. */
+  /** Reports a miss unless protection is off. Pass null if the miss leads to a protected load. */
   void reportMiss(@Nullable Cache unprotected) {
     if (!isBypassed()) {
       interceptor

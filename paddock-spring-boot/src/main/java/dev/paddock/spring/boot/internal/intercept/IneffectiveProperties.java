@@ -66,7 +66,6 @@ final class IneffectiveProperties {
       "it applies only to Paddock's own cache manager. To limit other loads, define"
           + " paddock.load-limits.<name>.permits and set paddock.defaults.load-limit=<name>";
 
-  /** A property that is set, and the name by which the user has set it. */
   private record Setting(String property, Object value, String source) {}
 
   private final ConfigurableListableBeanFactory beans;

@@ -88,8 +88,7 @@ final class MethodLoad {
     Executor executor = Runnable::run;
     for (SharedLoad load : loads) {
       OpenLoad own = load.grantedLoad();
-      // Keep loading for other waiters, unless the load uses the caller's reactive transaction,
-      // which ends with the cancellation.
+      // Cancelling ends the caller's reactive transaction, so a load inside it must stop now.
       if (own != null && !caller.claimant().holdsConnection()) {
         unawaited.add(own.grant().whenNoWaiters());
         executor = Coordinator.of(own.engine()).executor();

@@ -81,7 +81,7 @@ final class ObservedLoad {
     return result;
   }
 
-  /** Starts counting a load. The returned action ends the count, and is safe to run repeatedly. */
+  /** Returns the action that marks the end of the load. Running it twice is harmless. */
   private Runnable start() {
     Queue<Runnable> ends =
         new ConcurrentLinkedQueue<>(missedCaches.stream().map(Observation::startLoad).toList());

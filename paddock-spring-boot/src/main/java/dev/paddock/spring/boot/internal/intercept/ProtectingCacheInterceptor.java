@@ -324,7 +324,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     remove(cache, null, immediate, () -> super.doClear(cache, immediate));
   }
 
-  /** Runs an eviction or clear. {@code immediate} means {@code beforeInvocation}. */
+  /** Evicts a key, or all keys if null. {@code immediate} means {@code beforeInvocation}. */
   private void remove(Cache cache, @Nullable Object key, boolean immediate, Runnable eviction) {
     if (immediate) {
       currentCall().evictBeforeInvocation(() -> revokeAndWrite(cache, key, eviction));
@@ -433,7 +433,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return (!isCacheable() || isConditionPassing(value)) && super.canPutToCache(value);
     }
 
-    /** Returns a copy to evaluate ahead of Spring, as a context caches its key and condition. */
+    /** Returns a copy, so that evaluating its key or condition early does not affect Spring. */
     public Operation copy() {
       return copyFactory.get();
     }

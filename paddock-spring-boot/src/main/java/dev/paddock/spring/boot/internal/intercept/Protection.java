@@ -82,10 +82,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                     TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
   }
 
-  /**
-   * Tries to create the customizer beans now. Returns true if that worked, so that calls during
-   * startup can build a {@link Paddock} without creating a bean.
-   */
+  /** Returns whether the customizers now exist, so that a call during startup creates no bean. */
   public boolean prepareStartupCalls() {
     return Beans.tryCreateEagerly(customizers);
   }

@@ -24,7 +24,6 @@ import org.springframework.util.ClassUtils;
 public class CallTrace {
   public static final CallTrace NONE = new CallTrace();
 
-  /** The key of the current observation in a Reactor context. */
   public static final String OBSERVATION_KEY = "micrometer.observation";
 
   public static final String TRACER_CLASS_NAME = "io.micrometer.tracing.Tracer";

@@ -19,7 +19,6 @@ import reactor.util.context.ContextView;
 
 /** Describes a cached call: its method and arguments, and its connection and transaction state. */
 public final class Caller {
-  /** An intercepted call of an annotated method, which can describe itself as a caller. */
   public interface Source {
     /** The call that the interceptor is serving on this thread, or null while the method runs. */
     CallLocal<Source> CURRENT = new CallLocal<>();

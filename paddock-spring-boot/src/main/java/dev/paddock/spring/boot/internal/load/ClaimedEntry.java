@@ -30,7 +30,6 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private final boolean hasMaxWait;
   protected volatile SharingScope sharingScope;
 
-  /** Whether this thread holds the key's lease from an earlier call in its transaction. */
   private boolean holdsLease;
 
   /** Whether the value is put without a lease, because the transaction holds too many leases. */
@@ -56,7 +55,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     return null;
   }
 
-  /** Prepares to store the result of a load that the engine has granted to this caller. */
+  /** Returns how to store the result when the engine has chosen this caller to load the key. */
   protected abstract Store storeUnderGrant(OpenLoad load);
 
   @Override

@@ -43,7 +43,6 @@ public final class ExpectedPut implements TransactionSynchronization {
   private boolean reachedWriter;
   private boolean committing;
 
-  /** The number of deferred puts of this key to drop, because a later load has superseded them. */
   private int outdatedPuts;
 
   private ExpectedPut(Object id, OpenLoad load, Fill fill) {
@@ -97,8 +96,8 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /**
-   * Returns the grants of the loads that this thread's write must not revoke: the loads that the
-   * thread is running, and those whose transaction it is committing.
+   * Returns the {@link Grant}s of the loads that this thread's write must not revoke: the loads
+   * that the thread is running, and those whose transaction it is committing.
    *
    * @param ranges the engine's keys or patterns that are being written in {@code store}
    */

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One caller's access to a cache key whose load Paddock shares or limits. */
 public interface ProtectedEntry {
-  /** Stores the result of one load. */
   interface Store {
     /** Runs Spring's put. The result completes when the caller may return. */
     CompletableFuture<?> put(Runnable put);

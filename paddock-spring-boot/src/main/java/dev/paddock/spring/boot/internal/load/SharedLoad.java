@@ -49,10 +49,7 @@ public final class SharedLoad {
     return load != null && load.isGranted() ? load : null;
   }
 
-  /**
-   * Returns the loaded value, or throws another caller's failure as {@link
-   * ClaimLoop.SharedFailureException}.
-   */
+  /** Returns the value. Another caller's failure is thrown as a SharedFailureException. */
   public @Nullable Object get(Method<@Nullable Object> method) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {

@@ -26,7 +26,6 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
     this(engine, storesResult, new Object());
   }
 
-  /** Runs a method on this thread within a cache's load limit. */
   @SuppressWarnings("NullAway") // The result is null only if the method returns null.
   public static <T extends @Nullable Object> T call(
       dev.paddock.Cache<?, ?> engine, Supplier<T> method) {

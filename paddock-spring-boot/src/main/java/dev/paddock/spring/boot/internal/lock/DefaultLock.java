@@ -29,7 +29,6 @@ public final class DefaultLock implements AutoCloseable {
     this.builder = builder;
   }
 
-  /** Resolves the listener beans and returns the lock. Called by the lock's bean method. */
   public LeaseLock asBean() {
     listeners.start();
     return get();

@@ -22,7 +22,6 @@ final class JoinedTransactionWarning {
     this.target = target;
   }
 
-  /** Warns if the method joins its caller's read-write transaction. Checks only the first time. */
   void onCall() {
     if (!checked.getAndSet(true) && joinsCallersTransaction()) {
       Logs.of(Leased.class)

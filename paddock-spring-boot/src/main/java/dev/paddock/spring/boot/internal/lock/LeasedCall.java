@@ -95,7 +95,6 @@ final class LeasedCall {
     return sharedLease.leave(hold).thenRun(() -> ended.complete(true));
   }
 
-  /** Runs the method, and releases its share of the lease once its result is complete. */
   @Nullable Object run() throws Throwable {
     Object result;
     try {
