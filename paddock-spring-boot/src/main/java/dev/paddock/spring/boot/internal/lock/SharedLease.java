@@ -104,7 +104,7 @@ public final class SharedLease implements WorkScope.Sharing {
    * complete on the store's I/O thread.
    *
    * @param hold how long from now the lock must stay taken, even if another call releases the lease
-   * @return how the lease ended; while other users remain, a valid lease counts as released
+   * @return how the lease ended; {@code RELEASED} if it is valid and other calls still share it
    */
   CompletableFuture<LeaseOutcome> leave(Duration hold) {
     long holdNanos;
@@ -124,7 +124,7 @@ public final class SharedLease implements WorkScope.Sharing {
   }
 
   /**
-   * Runs the watcher at least once when the lease is lost. Unlike a {@link Lease#onLost} callback,
+   * Runs the listener at least once when the lease is lost. Unlike a {@link Lease#onLost} callback,
    * it can be removed, so that a long-held lease does not accumulate one for each nested call.
    */
   void addLossListener(Runnable watcher) {

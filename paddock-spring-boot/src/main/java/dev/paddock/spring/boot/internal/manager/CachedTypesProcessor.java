@@ -23,8 +23,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Registers native image reflection hints for the return types of cacheable methods, and for record
- * parameters, which become keys.
+ * Registers native image reflection hints for the return types of methods whose results are cached,
+ * and for record parameters, which become keys.
  */
 final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
   private static final AnnotationCacheOperationSource OPERATIONS =

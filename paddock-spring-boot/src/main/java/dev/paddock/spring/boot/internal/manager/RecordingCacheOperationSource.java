@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import dev.paddock.spring.boot.PaddockCacheManager;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.Set;
@@ -17,7 +16,6 @@ import org.springframework.util.StringUtils;
 
 /** Reports annotated methods to {@link CacheMethods}, unless they name another cache manager. */
 public final class RecordingCacheOperationSource implements CacheOperationSource {
-  /** The bean names of {@link PaddockCacheManager}. */
   private static final Set<String> MANAGER_BEAN_NAMES =
       Set.of("cacheManager", "paddockCacheManager");
 

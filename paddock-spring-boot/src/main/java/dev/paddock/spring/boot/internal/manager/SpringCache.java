@@ -512,8 +512,8 @@ public final class SpringCache implements Cache, NativeCaching {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
-        // Evict, because the interrupted put may still reach Redis, and the check below is skipped.
-        // Store failures need no handling here, because the engine evicts the key itself.
+        // Evict, because the interrupted put may still reach Redis and will miss the staleness
+        // check below. After a store failure, in contrast, the engine evicts the key itself.
         invalidateInBackground(bound);
       }
       throw e;

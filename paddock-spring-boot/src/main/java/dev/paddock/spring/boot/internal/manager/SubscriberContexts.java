@@ -51,7 +51,7 @@ public final class SubscriberContexts implements MethodInterceptor {
     Object result =
         invokeWith(subscribed, cacheInterceptor, new ContextInvocation(call, subscribed));
     if (subscribed.getNumberOfDependents() == 0) {
-      // No load is waiting for the context: Spring calls the method itself for each subscriber.
+      // Return the publisher unchanged, because no load is waiting for the subscriber's context.
       return result;
     }
     return onSubscribe(

@@ -97,7 +97,6 @@ final class TransactionalReads {
 
   /** Isolates the JDBC calls, so that the outer class loads without Spring JDBC. */
   private static final class JdbcIsolation {
-    /** Caches whether each data source's default isolation level is READ COMMITTED. */
     private static final Map<Object, Boolean> READ_COMMITTED_BY_SOURCE =
         Collections.synchronizedMap(new WeakHashMap<>());
 

@@ -35,7 +35,7 @@ final class TypeNames {
     return type.getTypeName();
   }
 
-  /** Returns false for {@code Object} and type variables, which would admit any stored class. */
+  /** Returns false for {@code Object} and type variables, which name no particular class. */
   static boolean isSpecific(Type type) {
     if (type instanceof TypeVariable<?>) {
       return false;

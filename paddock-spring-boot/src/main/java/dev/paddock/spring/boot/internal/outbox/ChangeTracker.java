@@ -122,7 +122,7 @@ final class ChangeTracker {
         key == null ? cacheSubject(name) : keySubject(invalidator.ofKey(engine, key)));
   }
 
-  /** Adds to the change log without waiting. On failure, this process treats values as outdated. */
+  /** Logs a change without waiting. If that fails, this process treats values as outdated. */
   void recordInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);

@@ -110,10 +110,7 @@ record Database(
     return String.valueOf(connection.getMetaData().getUserName()).replaceFirst("@[^@]*$", "");
   }
 
-  /**
-   * Returns whether both may be the same database, because their URLs differ at most in their query
-   * parameters.
-   */
+  /** Returns whether the two JDBC URLs are equal apart from their query parameters. */
   boolean mayBeSameAs(Database other) {
     return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);
   }

@@ -164,7 +164,7 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /** Starts a {@link Refill}'s postponed clears before its first put, so that the put survives. */
+  /** Delivers a {@link Refill}'s postponed clears before its first put, so the put survives. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       Refill refill = frame.getOrCreateRefill();
@@ -234,7 +234,6 @@ final class OutboxCall {
     }
   }
 
-  /** Records the changes of all annotated methods that this thread is running. */
   static void recordAll(OutboxRows rows) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       // From the second commit on, postpone clears, so that not every commit has to scan Redis.

@@ -35,13 +35,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * transaction-aware cache still puts at the commit.
  */
 final class OutboxRows extends OncePerTransaction {
-  /** The innermost transaction that this thread has suspended. */
   private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
 
   final TransactionStart start = new TransactionStart();
   final OwnPuts puts = new OwnPuts();
 
-  /** True while recording a {@code beforeInvocation} eviction, which ran before the method. */
   boolean recordsEarlierEviction;
 
   /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
@@ -51,7 +49,7 @@ final class OutboxRows extends OncePerTransaction {
   private final List<PostponedRows> postponed = new ArrayList<>();
   private final List<Runnable> rollbackSteps = new ArrayList<>();
 
-  /** The number of rollback steps registered before each savepoint; absent means 0. */
+  /** The number of rollback actions registered before each savepoint; absent means 0. */
   private final Map<Object, Integer> stepCountBySavepoint = new WeakHashMap<>();
 
   private Map<Destination, OutboxTransaction> insertTargets = transactions;
@@ -92,7 +90,6 @@ final class OutboxRows extends OncePerTransaction {
     return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().register() : null;
   }
 
-  /** Returns this thread's transaction if it is starting the delivery of its own rows. */
   static @Nullable OutboxRows currentIfDelivering() {
     OutboxRows rows = active();
     return rows != null && rows.delivering ? rows : null;
@@ -111,7 +108,6 @@ final class OutboxRows extends OncePerTransaction {
     return open;
   }
 
-  /** Returns this thread's active transaction, and suspended ones whose connection is bound. */
   static List<OutboxRows> usableTransactions() {
     List<OutboxRows> open = activeAndSuspended();
     open.removeIf(each -> !each.isUsable());
@@ -217,10 +213,10 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Buffers rows until {@link #insertDeferred}, which must be called before the commit. This
-   * inserts them as one batch. It also keeps them too recent for a relay to take before the
-   * transaction delivers them itself. Finally, on MySQL, an early insert would block every other
-   * writer if it were rolled back to a savepoint.
+   * Buffers rows until {@link #insertDeferred}, which must be called before the commit and inserts
+   * them as one batch. Relays skip recent rows, so a late insert also gives the transaction time to
+   * deliver its own. On MySQL, an early insert that is rolled back to a savepoint would block every
+   * other writer.
    */
   void deferInserts() {
     defersInserts = true;

@@ -59,7 +59,6 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private static final Log log = Logs.of(Outboxes.class);
 
-  /** The relays, store and spare connection of the outboxes that share a name. */
   private record Group(Relays relays, @Nullable AdoptedStore store, @Nullable SpareDelivery spare) {
     void close() {
       relays.close();
@@ -221,7 +220,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /** Returns a name for the connection factory that is the same in every application instance. */
+  /** Returns a name that is the same in every instance of the application. */
   private String nameOf(RedisConnectionFactory factory) {
     for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       if (beans.containsSingleton(name)

@@ -268,8 +268,8 @@ final class Relays {
   }
 
   /**
-   * Starts a table's relay. A table that cannot be written, as on a replica, is skipped until a row
-   * is written to it.
+   * Starts a table's relay, unless the table is unwritable, as on a replica, or {@link #MAX_TABLES}
+   * tables have relays. A skipped table is retried only after a transaction tries to write to it.
    */
   private void open(Database database, Location location, String table, String label)
       throws SQLException {

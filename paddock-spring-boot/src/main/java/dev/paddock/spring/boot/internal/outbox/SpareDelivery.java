@@ -96,8 +96,8 @@ final class SpareDelivery implements DeliveryRoute {
   boolean activateIfNeeded() {
     if (lock.tryLock()) {
       try {
-        // Use no spare connection with a custom writer. It always writes on the application's
-        // connection, so restarts and failovers must be detected there too.
+        // Use no spare connection with a custom writer. That writer uses the application's
+        // connection, so the relay must look for restarts and failovers on the same connection.
         boolean needed =
             !closed
                 && !StoreWriters.of(store).hasCustomWriter()

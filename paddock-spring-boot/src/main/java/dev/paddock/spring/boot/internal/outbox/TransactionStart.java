@@ -19,8 +19,9 @@ final class TransactionStart {
   private static final ThreadLocal<@Nullable Long> LAST_END_NANOS = new ThreadLocal<>();
 
   /**
-   * The start time. A transaction manager that is not a bean reports none, so the default is the
-   * end of this thread's previous transaction.
+   * When the transaction began, or null if that is unknown. Only transaction managers that are
+   * beans call {@link #onBegin}. With any other manager, this stays at the end of the thread's
+   * previous transaction, which is the earliest possible start.
    */
   private @Nullable Long startNanos = LAST_END_NANOS.get();
 

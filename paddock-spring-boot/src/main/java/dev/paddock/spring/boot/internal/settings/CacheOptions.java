@@ -247,7 +247,6 @@ public final class CacheOptions {
     }
   }
 
-  /** Sets the options with the given property names, ignoring {@code paddock.defaults}. */
   public static void applyPerCache(
       String cache,
       PaddockProperties properties,
@@ -317,7 +316,6 @@ public final class CacheOptions {
         .or(() -> Optional.ofNullable(setting.apply(properties.getDefaults())));
   }
 
-  /** Returns a cache's value of a property, ignoring {@code paddock.defaults}. */
   public static <T> Optional<T> getPerCache(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
     return findEnvironmentVariable(cache, properties, setting)

@@ -18,11 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class NamedSettings extends LinkedHashMap<String, NamedCacheSettings> {
   private static final long serialVersionUID = 1;
 
-  /**
-   * An environment variable that sets one property.
-   *
-   * @param cache the {@linkplain #normalize normalized} cache name
-   */
+  /** An environment variable that sets one property of one cache. */
   public record Variable(String name, String cache, CacheSettings settings) {}
 
   final transient List<Variable> variables = new CopyOnWriteArrayList<>();

@@ -120,7 +120,6 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     private final Consumer<String> log;
     private final Set<String> warnings = new LinkedHashSet<>();
 
-    /** The environment variables that Spring has looked for. */
     private final Set<String> queriedVariables = new HashSet<>();
 
     private @Nullable PaddockProperties properties;

@@ -66,7 +66,6 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     this.adoption = adoption;
   }
 
-  /** Returns a factory of unprotected cache-asides, which only call their templates. */
   public static TemplateAsides plain(PaddockProperties properties) {
     return new TemplateAsides(null, properties, () -> CallTrace.NONE, false);
   }
@@ -111,8 +110,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   public void afterSingletonsInstantiated() {
     started = true;
     for (StartupAside aside : new ArrayList<>(createdDuringStartup)) {
-      // Skip a proxied or subclassed template, which may choose its factory from the current
-      // request.
+      // Skip a proxied or subclassed template, which may choose its factory per request.
       boolean plain =
           adoption != null && adoption.interception().isPlain(aside.template, INTERCEPTION_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;

@@ -31,7 +31,6 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   private final Map<Change, Runnable> pendingWrites = new LinkedHashMap<>();
 
-  /** The caches that this transaction has cleared, and the keys that it has changed. */
   private final Set<Change> touched = new HashSet<>();
 
   private boolean hasCacheAsideWrites;
@@ -87,8 +86,8 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   }
 
   /**
-   * Registers a step that runs if this thread's read-write transaction rolls back or its outcome is
-   * unknown. The step replaces any earlier step for the same key.
+   * Registers an action that runs if this thread's read-write transaction rolls back or its outcome
+   * is unknown. It replaces any earlier action for the same key.
    */
   public static void onRollback(Object key, Runnable step) {
     if (isReadWrite()) {

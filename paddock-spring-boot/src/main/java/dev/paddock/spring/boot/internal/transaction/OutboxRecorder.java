@@ -47,7 +47,6 @@ public interface OutboxRecorder {
     return null;
   }
 
-  /** Returns a staleness check for the value that this thread is about to put, or null. */
   default @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }

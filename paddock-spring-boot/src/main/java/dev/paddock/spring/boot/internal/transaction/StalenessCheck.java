@@ -21,7 +21,6 @@ public interface StalenessCheck {
   /** Returns whether the value may have been read before the put began, and so may be outdated. */
   boolean predatesCall();
 
-  /** Completes with whether the put should be sent. */
   default CompletableFuture<Boolean> beforePut() {
     return predatesCall() ? isCurrent() : CompletableFuture.completedFuture(true);
   }

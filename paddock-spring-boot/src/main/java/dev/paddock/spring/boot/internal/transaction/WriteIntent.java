@@ -14,14 +14,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public enum WriteIntent {
   /** The default: an eviction, a clear, or a direct put by application code. */
   OTHER,
-  /** Stores a cacheable method's result after a miss. If the put fails, no old value remains. */
+  /** Stores a cacheable method's result after a miss, so there is no old value to replace. */
   FILL,
   /** Stores the result of a {@code CachePut} method. */
   UPDATE,
   /** Only adds an eviction to the outbox, and leaves Redis alone. */
   RECORD;
 
-  /** This thread's intent. OTHER is stored as null, so that threads leak no class loader. */
+  /** This thread's intent. Null means OTHER, so that idle threads do not pin the class loader. */
   private static final ThreadLocal<@Nullable WriteIntent> CURRENT = new ThreadLocal<>();
 
   public static WriteIntent current() {

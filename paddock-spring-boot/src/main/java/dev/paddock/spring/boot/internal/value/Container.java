@@ -179,9 +179,7 @@ enum Container {
     return keys.hasCharacteristics(Spliterator.SORTED) ? keys.getComparator() : null;
   }
 
-  /**
-   * Returns the argument for {@link #createEmpty}: a comparator or its index, an enum or a locale.
-   */
+  /** Returns {@link #createEmpty}'s argument: a comparator or its index, an enum or a locale. */
   @Nullable Object constructorArgument(Object value) {
     return switch (this) {
       case TREE_SET,

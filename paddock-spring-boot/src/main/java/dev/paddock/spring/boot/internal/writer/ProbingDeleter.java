@@ -31,7 +31,7 @@ final class ProbingDeleter extends FactoryDeleter {
     this.key = key;
   }
 
-  /** Names each lease twice in EXISTS, so that a count of 1 means only the value exists. */
+  /** Passes each lease key to EXISTS twice, so a count of 1 means that only the value exists. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     List<byte[]> named = new ArrayList<>(List.of(key));
