@@ -38,7 +38,6 @@ final class WarmUpStore implements FillStore {
     this.environment = environment;
   }
 
-  /** Replies on another thread, as a Redis client does. */
   private <T> CompletionStage<T> reply(T reply) {
     return CompletableFuture.supplyAsync(() -> reply, environment.executor());
   }

@@ -117,9 +117,7 @@ public final class Deadlines {
       }
     }
 
-    /**
-     * Schedules the next check. The delay is capped, because only late timers reveal JVM pauses.
-     */
+    /** Caps the delay so that checks are frequent: only a late check reveals a JVM pause. */
     private void schedule(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;

@@ -197,7 +197,7 @@ public final class RetryingStoreOpener<S> {
     firstAttempt.complete(true);
   }
 
-  /** Publishes the opened store. If this opener has stopped, closes the store and returns false. */
+  /** Returns false if this opener has stopped and the store was therefore closed. */
   private boolean publish(S store) {
     boolean late;
     lock.lock();

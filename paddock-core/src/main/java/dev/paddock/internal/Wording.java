@@ -88,7 +88,6 @@ public class Wording {
         : reword(text);
   }
 
-  /** Opens a store, and applies {@link #reword} to the message of any {@link StoreException}. */
   public final <S> S open(Supplier<S> store) {
     try {
       return store.get();

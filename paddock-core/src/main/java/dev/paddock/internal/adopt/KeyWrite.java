@@ -43,7 +43,7 @@ final class KeyWrite {
    */
   @Nullable String digest;
 
-  /** Completes with whether the latest attempt succeeded. */
+  /** The result of the latest attempt. Each retry replaces this future. */
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
   long attemptStartNanos;

@@ -275,12 +275,13 @@ final class OrderedWrites implements Writes {
     List<GrantedLoad<?, ?>> own = revocations.callerLoadsOfKey(change);
     own.forEach(load -> load.fillAfter(write.attempt));
     CompletableFuture<?> revoked = revocations.revoke(change);
-    // Send a put on the executor: it may block while connecting, which the I/O thread must not.
+    // Send a put on the executor, because connecting could block the Redis client's I/O thread.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
-          // Send a put even if the revocation failed, unless the key's own loader makes the put.
-          // A fill never overwrites a put. Only a result that the application stores itself can.
+          // Send a put even if the revocation failed, because another load's fill never overwrites
+          // a put (only a result that the application stores itself can). A put from the key's own
+          // loader is the exception, and counts as failed.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             send(write, change.value(), command);
           } else {

@@ -27,11 +27,9 @@ final class PendingClear {
     FOREGROUND,
     /** The first attempt is running in the background. */
     BACKGROUND,
-    /** The clear has failed, and is queued for replay. */
     QUEUED,
     /** The clear will not be replayed. This process deletes each covered key before reading it. */
     DROPPED,
-    /** The clear only revokes leases, and deletes no values. */
     REVOKING
   }
 
@@ -49,10 +47,10 @@ final class PendingClear {
 
   boolean hasLaterPut;
 
-  /** A Bloom filter of the keys that the clear covers; null if it covers all matching keys. */
+  /** Null if the clear covers all keys that match its pattern. */
   @Nullable BitSet keyFilter;
 
-  /** Completes with whether the latest attempt succeeded. */
+  /** The result of the latest attempt. Each retry replaces this future. */
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
   /** The keys that are being deleted, until {@link #batchEnded} completes. */
@@ -86,7 +84,7 @@ final class PendingClear {
     return !attempt.isDone();
   }
 
-  /** Makes a {@code DROPPED} clear cover a key. Given a pattern, it covers its whole range. */
+  /** Makes this {@code DROPPED} clear cover a key, or all of its keys if given a pattern. */
   void addDropped(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {

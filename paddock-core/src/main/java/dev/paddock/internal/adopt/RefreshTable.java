@@ -27,12 +27,9 @@ final class RefreshTable {
   static final class KeyState {
     private final long hash;
 
-    /** The time from which a hit may request a refresh. */
     final AtomicLong nextCheckNanos;
 
-    /**
-     * Whether a check is scheduled. If not, a hot key need not wait for {@link #nextCheckNanos}.
-     */
+    /** If false, a hot key can request a refresh before {@link #nextCheckNanos}. */
     volatile boolean checkScheduled;
 
     /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
@@ -71,8 +68,8 @@ final class RefreshTable {
   }
 
   /**
-   * Returns a key's state, creating it if needed. Each key hashes to a set of four slots. If they
-   * are all taken, a new key replaces the key with the lowest {@link #retentionRank}.
+   * Returns a key's state, creating it if needed. Each key hashes to a bucket of four slots. If
+   * they are all taken, a new key replaces the key with the lowest {@link #retentionRank}.
    *
    * @param firstCheckNanos the delay before a new key's first refresh check
    */

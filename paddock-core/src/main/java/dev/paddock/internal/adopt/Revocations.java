@@ -44,7 +44,6 @@ final class Revocations {
   private final FlightTable<?, ?> flights;
   private final UnconfirmedWrites unconfirmed;
 
-  /** The revocations in progress, by the application's Redis key. */
   private final Map<KeyRange, WriteAttempt> running = new ConcurrentHashMap<>();
 
   Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, UnconfirmedWrites unconfirmed) {
@@ -190,7 +189,7 @@ final class Revocations {
     flights.detach(unconfirmed.toStoreKey(key.toggleSignalPrefix()));
   }
 
-  /** Runs {@code detach} before a command, and again after it for loads that began in between. */
+  /** Detaches a second time to catch the loads that began while the command was running. */
   private static CompletableFuture<?> detachAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();

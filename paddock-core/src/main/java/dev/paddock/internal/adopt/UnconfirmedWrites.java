@@ -176,9 +176,7 @@ final class UnconfirmedWrites {
     }
   }
 
-  /**
-   * Registers an eviction for the caller to send, if a pending clear still has to delete the key.
-   */
+  /** Returns an eviction for the caller to send, or null if no pending clear requires one. */
   @Nullable KeyWrite evictIfCleared(KeyRange key) {
     return withLock(
         () -> {
@@ -260,7 +258,6 @@ final class UnconfirmedWrites {
     requireNonNull(withLock(() -> commandsInFlight.remove(write.key))).complete(true);
   }
 
-  /** Completes when the background commands that are changing a key's value have ended. */
   CompletableFuture<?> runningCommands(KeyRange key) {
     return withLock(
         () -> {
@@ -393,7 +390,10 @@ final class UnconfirmedWrites {
         });
   }
 
-  /** Begins a clear that cannot skip keys. Drops it and returns false if a put has followed it. */
+  /**
+   * Begins a clear whose cache writer cannot skip keys. If a matching key has been put since the
+   * clear was requested, drops the clear to keep that value, and returns false.
+   */
   boolean beginUnfilteredClear(PendingClear clear) {
     return withLock(
         () -> {

@@ -140,7 +140,7 @@ final class AsideRead<V, E extends Exception> {
 
   @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
   private @Nullable V loadOrWait(AppKey.@Nullable Hit<V> due) throws E {
-    // Identify the call site by the loader's class. Pass no arguments, as only the key is known.
+    // The loader's class identifies the call site. Its arguments are unknown, so pass none.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
       return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::load);

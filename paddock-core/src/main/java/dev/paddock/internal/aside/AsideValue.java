@@ -14,10 +14,7 @@ import org.jspecify.annotations.Nullable;
 record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /**
-   * Serialization failures per value class. The counts are static, because an application may
-   * create a cache-aside for each call.
-   */
+  /** The counts are static, because an application may create a cache-aside for each call. */
   private static final ClassValue<AtomicLong> FAILURES =
       new ClassValue<>() {
         @Override

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** Deletes several keys in batches. If a batch is replayed, each key is a separate write. */
+/** Deletes several keys in batches. If a batch fails, any replay is done key by key. */
 final class BatchDelete<V> {
   private static final int BATCH_SIZE = 250;
 

@@ -37,8 +37,9 @@ public interface KeyWriter<V> {
   }
 
   /**
-   * Returns whether the coming write must never be replayed, and if so revokes the ranges' leases.
-   * A replay is unsafe if it could reach another tenant's key, or repeat a rolled-back change.
+   * Returns whether the caller's next write must never be replayed, and if so revokes the ranges'
+   * leases. A replay is unsafe if it could reach another tenant's key, or repeat a rolled-back
+   * change.
    *
    * @param revokes false to skip the revocation, for a put that needs none
    */

@@ -107,7 +107,6 @@ final class BulkCall<K, V> extends Call<K, V> {
     return read.blocks();
   }
 
-  /** Ends the call without a result, because the bulk read's caller no longer waits. */
   void leave() {
     outcome.compareAndSet(null, CALLER_LEFT);
   }

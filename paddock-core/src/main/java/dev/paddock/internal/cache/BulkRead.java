@@ -53,7 +53,6 @@ final class BulkRead<K, V> {
   private final ReadPath<K, V> reads;
   private final boolean nestedInBatch;
 
-  /** Keys that the calling thread is already loading. */
   private final Set<StoreKey> recursiveKeys = new LinkedHashSet<>();
 
   private final EngineContext engine;
@@ -139,8 +138,8 @@ final class BulkRead<K, V> {
   private void beginChunk() {
     int from = startedKeys;
     int to = Math.min(distinctKeys.size(), from + cache.config().maxBulkSize());
-    // Pause before reading callerLeft. A caller that leaves resumes the background load, and a
-    // later pause would undo that.
+    // Pause before reading callerLeft. In the opposite order, abandon() could resume the background
+    // refresh in between, and this pause would then never end.
     background.pause();
     if (callerLeft || from == to) {
       background.resume();
@@ -214,7 +213,6 @@ final class BulkRead<K, V> {
     foreground.stopWaitingFor(call.storeKey);
   }
 
-  /** Adds a key whose stale value was served to the background batch, and returns that batch. */
   Loader<K, V> backgroundLoader(BulkCall<K, V> call) {
     background.expect(List.of(call));
     return background;

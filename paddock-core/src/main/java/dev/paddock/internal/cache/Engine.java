@@ -52,7 +52,7 @@ public final class Engine {
   /** How long pending writes may delay closing, beyond one command timeout. */
   private static final long DRAIN_TIMEOUT_MILLIS = 4_000;
 
-  /** An arbitrary key, which selects the server whose clock offset is reported. */
+  /** The clock offset is reported for the server that owns this arbitrary key. */
   private static final StoreKey ANY_KEY = StoreKey.of(new byte[0], "paddock".getBytes(UTF_8));
 
   private final Environment env;
@@ -330,7 +330,7 @@ public final class Engine {
       try {
         Runtime.getRuntime().removeShutdownHook(thread);
       } catch (IllegalStateException e) {
-        // Leave the hook if the JVM is already shutting down. Closing twice is harmless.
+        // The JVM is already shutting down, so the hook still runs. Draining twice is harmless.
         LOGGER.log(System.Logger.Level.DEBUG, "closed by JVM shutdown", e);
       }
     }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Sends the invalidations of one cache and queues those that fail. A failure is queued before local
  * copies are discarded, so that a concurrent read cannot bring the old value back.
  */
-@SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
+@SuppressWarnings("deprecation") // ReplayQueue is deprecated only as public API.
 final class Invalidations {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -201,8 +201,7 @@ final class Invalidations {
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
-      // A concurrent read may already have replayed the invalidation. Report it if that has emptied
-      // the queue.
+      // Report if the queue is empty again, as a concurrent read may already have replayed it.
       onConfirmed(() -> {});
     }
     // Return false while closing, because the queue may never be replayed.

@@ -314,8 +314,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().subscribeToChanges();
-    // Skip the full tag check only if this very object has passed it. An entry that was read again
-    // needs a new check, because it may be put into the near cache.
+    // Skip the full tag check only if this same entry instance has passed it. An entry that was
+    // read again needs a new check, because it may be put into the near cache.
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {
@@ -350,7 +350,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Answers with a fresh entry; false if it can't be decoded.
+   * Answers the call with a fresh entry. Returns false if the entry cannot be decoded.
    *
    * @param tagStamps the near cache's invalidation counters for the entry's tags, from before the
    *     entry was validated
