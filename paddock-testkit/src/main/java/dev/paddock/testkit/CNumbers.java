@@ -39,7 +39,6 @@ final class CNumbers {
     return formatG(number, 14);
   }
 
-  /** Formats a number as Redis does for an argument of {@code redis.call}. */
   static String formatArgument(double number) {
     return formatG(number, 17);
   }

@@ -112,7 +112,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     this.startedAtMillis = clockMillis();
   }
 
-  /** Derives a run ID from a counter, so that a restart consumes no seeded random numbers. */
+  /** Derives a run ID from a counter, so that restarts don't shift the seeded random sequence. */
   private static String newRunId() {
     return Sha1.hex(("run " + RUN_COUNTER.incrementAndGet()).getBytes(UTF_8));
   }
@@ -178,7 +178,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Makes INFO report a real server's run ID, start time and mode, for a comparison test. */
+  /** Makes INFO report a real server's run ID, start time and mode, so their replies match. */
   void setServerInfo(String realRunId, long realStartMillis, String realMode) {
     lock.lock();
     try {
@@ -545,7 +545,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     @Nullable Object run(List<RedisKeyspace.Message> messages, byte[][] keys, byte[][] args);
   }
 
-  /** Creates a command whose only arguments are keys. */
   Command keyCommand(String name) {
     return new Command(
         name,
@@ -603,7 +602,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return pausedUntilMillis - clockMillis();
   }
 
-  /** Executes a request that has arrived, and sends the messages that it publishes. */
   ExecutionResult serve(RedisRequest request, Command command, byte[][] keys, byte[][] args) {
     countCommand(command.name);
     ExecutionResult executed =

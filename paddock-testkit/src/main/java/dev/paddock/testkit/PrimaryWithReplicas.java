@@ -76,9 +76,8 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
-    // After a full sync, even online replicas may get no writes for a second. To prove that writes
-    // arrive, advance the replication offset with PUBLISH, which creates no key, and wait for the
-    // replicas to reach that offset.
+    // Send a write and wait for it to reach the replicas, because even an online replica may get no
+    // writes for a second after a full sync. PUBLISH is replicated, but creates no key.
     try (RedisCommands commands = primary().connect()) {
       commands.command("PUBLISH", "paddock-testkit", "sync");
     }

@@ -52,7 +52,6 @@ final class RedisKeyspace {
 
     private final StoreKey @Nullable [] cachedStoreKeys;
 
-    /** Supplies the text of an INFO section. */
     final UnaryOperator<String> info;
 
     final List<Message> published = new ArrayList<>();

@@ -109,11 +109,7 @@ public final class RedisServerProcess implements AutoCloseable {
     return launch(new RedisServerProcess(List.copyOf(command), List.of(settings), null));
   }
 
-  /**
-   * Starts a Sentinel.
-   *
-   * @param configuration lines of its configuration file, without port, address and folder
-   */
+  /** Starts a Sentinel. The port, address and directory are added to its configuration. */
   static RedisServerProcess startSentinel(List<String> command, String configuration) {
     return launch(new RedisServerProcess(List.copyOf(command), List.of(), configuration));
   }

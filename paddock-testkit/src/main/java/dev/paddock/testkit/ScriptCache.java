@@ -37,7 +37,6 @@ final class ScriptCache {
     scripts.clear();
   }
 
-  /** Executes {@code SCRIPT LOAD}, {@code SCRIPT FLUSH} or {@code SCRIPT EXISTS}. */
   Object executeScriptCommand(byte[][] words) {
     return switch (new String(words[1], UTF_8).toUpperCase(Locale.ROOT)) {
       case "LOAD" -> {

@@ -32,9 +32,7 @@ final class DetachableZooKeeper extends ZooKeeper {
     super(servers, sessionTimeout, watcher, false, hosts);
   }
 
-  /**
-   * Disconnects, and waits a limited time for the threads to end. The session is left to expire.
-   */
+  /** Disconnects and lets the session expire. Waits a limited time for its threads to end. */
   void detach() {
     // Replace Curator's watcher, which would see a lost session and start a new one.
     register(event -> {});

@@ -24,18 +24,16 @@ final class LeaseNodes {
     this.parent = path + "/paddock/leases";
   }
 
-  /** Returns the parent of all lock nodes, relative to the client's namespace. */
+  /** Returns the parent of all lock nodes, relative to the Curator namespace. */
   String parent() {
     return parent;
   }
 
-  /** Returns the absolute path of {@link #parent}, including the namespace. */
   String parentPath() throws Exception {
     String child = path("x");
     return child.substring(0, child.lastIndexOf('/'));
   }
 
-  /** Returns the absolute path of a lock's node, including the namespace. */
   String path(String name) throws Exception {
     return createRequest(name, new byte[0]).getPath();
   }

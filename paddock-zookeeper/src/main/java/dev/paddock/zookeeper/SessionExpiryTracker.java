@@ -37,7 +37,7 @@ final class SessionExpiryTracker {
 
   void recordReply(long sentNanos) {
     Long last = requestTimes.peekLast();
-    // Skip a sample that is close to the last one, so that a few samples cover the whole timeout.
+    // Skip a request time close to the previous one, so that the queue spans the whole timeout.
     if (last == null || sentNanos - last >= timeoutNanos / (MAX_SAMPLES / 2)) {
       requestTimes.addLast(sentNanos);
       if (requestTimes.size() > MAX_SAMPLES) {

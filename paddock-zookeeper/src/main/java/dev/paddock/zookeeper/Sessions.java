@@ -67,9 +67,9 @@ final class Sessions {
   }
 
   /**
-   * Returns a lower bound for the leader's last contact with a session. Creating a session contacts
-   * the leader, so this is the session's earliest start. For a session that predates this store, it
-   * assumes that one of the client's pings reached the leader in the last 7/12 of the timeout.
+   * Returns a lower bound for the time at which the leader last heard from the session. Creating a
+   * session contacts the leader, so the session's earliest start time is used if it is known.
+   * Otherwise, a ping is assumed to have reached the leader within the last 7/12 of the timeout.
    */
   private long leaderContactNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();
@@ -79,7 +79,7 @@ final class Sessions {
   }
 
   private @Nullable ZooKeeper connectedHandle() {
-    // Return early if disconnected, because getZooKeeper() might then block to close a handle.
+    // Return early if disconnected, because getZooKeeper() could block to close the old client.
     if (client.getState() != CuratorFrameworkState.STARTED
         || !client.getZookeeperClient().isConnected()) {
       return null;

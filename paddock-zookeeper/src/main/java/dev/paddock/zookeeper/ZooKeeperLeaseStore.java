@@ -428,7 +428,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return one.copy();
   }
 
-  @SuppressWarnings("ReferenceEquality") // Compares the futures by identity.
+  @SuppressWarnings("ReferenceEquality") // Futures are compared by identity.
   private static boolean isSameFuture(CompletableFuture<?> one, CompletableFuture<?> mine) {
     return one == mine;
   }

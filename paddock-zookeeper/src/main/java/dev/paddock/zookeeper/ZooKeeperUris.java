@@ -33,13 +33,7 @@ final class ZooKeeperUris {
 
   private ZooKeeperUris() {}
 
-  /**
-   * A parsed URI.
-   *
-   * @param servers the ZooKeeper connect string, without a path
-   * @param path empty, or a path with a leading slash and no trailing slash
-   * @param credentials {@code user:password}, or null
-   */
+  /** A parsed URI. The path is empty or like {@code /a/b}; credentials are user:password. */
   record Parsed(String servers, String path, @Nullable String credentials) {
     /** Returns the servers and the path without the credentials, for use in messages. */
     @Override

@@ -76,7 +76,7 @@ public final class ChildJvm {
   /**
    * Copies the child's standard error to {@code target} in the background.
    *
-   * @param stop ends the copying if true; not checked between lines that arrive together
+   * @param stop returns true to end the copying; checked before each burst of lines
    */
   public void forwardErrors(PrintStream target, BooleanSupplier stop) {
     startDaemon(name + " errors", () -> copyErrors(target, stop));
@@ -142,7 +142,7 @@ public final class ChildJvm {
 
   /** Suspends the process (SIGSTOP), to simulate a long GC pause or a VM migration. */
   public void pause() throws IOException {
-    // The shell sends SIGCONT when its input ends, so the child also resumes if this JVM dies.
+    // Use a shell that sends SIGCONT when its input closes, which also happens if this JVM dies.
     Process helper =
         new ProcessBuilder(
                 "/bin/sh",

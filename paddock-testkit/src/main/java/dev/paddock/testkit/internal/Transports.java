@@ -23,7 +23,6 @@ public final class Transports {
   /** Timeouts that a slow machine does not reach. */
   public static final StoreOptions OPTIONS = new StoreOptions(TEST_TIMEOUT, TEST_TIMEOUT);
 
-  /** A short command timeout, for tests that wait for it to expire. */
   public static final StoreOptions SHORT_TIMEOUT_OPTIONS =
       new StoreOptions(TEST_TIMEOUT, Duration.ofSeconds(1));
 

@@ -102,8 +102,8 @@ public final class StoreWriters {
   }
 
   /**
-   * Resends unconfirmed writes as evictions on a spare connection. The consumer receives the task
-   * that closes that connection.
+   * Resends unconfirmed writes as evictions on a spare connection. Passes {@code lastStep} a task
+   * that closes the spare connection.
    */
   public CompletableFuture<?> resendOnSpareConnection(Consumer<Runnable> lastStep) {
     List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();

@@ -70,7 +70,7 @@ record UnprotectedKey(
     return found;
   }
 
-  /** Returns whether the writer may lock while it loads, which would block an extra read. */
+  /** Returns whether the writer may lock the cache during a load, which blocks other reads. */
   private boolean mayLock(MethodInvocation call) {
     RedisCacheWriter target = writer.target();
     return SpringInternals.isDefaultWriter(target)

@@ -112,13 +112,12 @@ public abstract sealed class WriterBinding {
     return targetWritesInBackground;
   }
 
-  /** Returns whether Paddock sends this writer's puts and evictions in the background. */
   abstract boolean isBackground();
 
-  /** Returns whether a revocation always reaches the same server as the write that follows it. */
+  /** Returns whether revoking a key's lease and writing the key always use the same server. */
   abstract boolean revokesOnSameServer();
 
-  /** Returns the cache's early refresh state, or null if it does not refresh early. */
+  /** Returns the cache's early refresh state, or null if this writer does not refresh early. */
   abstract @Nullable Refreshes refreshes(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */

@@ -45,7 +45,7 @@ public final class WriterCalls {
     return store.cache(name);
   }
 
-  /** Passes a call straight to the writer, but skips a {@link WriteIntent#RECORD} eviction. */
+  /** Passes a call to the writer, unless it is an eviction meant only for the outbox. */
   public static @Nullable Object passThrough(MethodInvocation call) throws Throwable {
     boolean skipped =
         WriteIntent.current() == WriteIntent.RECORD

@@ -47,7 +47,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
-  /** Returns whether loaded values go unstored, because the circuit breaker is open. */
+  /** Returns whether storing a loaded value is skipped because the circuit breaker is open. */
   boolean skipsFills() {
     Circuit circuit = circuit();
     return circuit != null && circuit.lastTimeoutIfOpen() != null && cache.bypass() == null;
@@ -75,7 +75,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       }
     }
     if (!pending.isDone()) {
-      // Send a read before waiting for the write, so that an outage costs only one timeout.
+      // Read first. If Redis is down, the read throws, so we don't also wait for the write.
       readAgain();
     }
     return pending.settled().join();

@@ -118,14 +118,14 @@ public final class WriterRead {
     return again;
   }
 
-  /** Returns the value given to {@link #replaying}, or null if this read must go to Redis. */
+  /** Counts a read and returns null, or in a replay returns the bytes that answer the read. */
   byte @Nullable [] onRead(byte[] key) {
     if (valueToReplay == null) {
       readCount++;
       return null;
     }
-    // Compare keys only if the original lookup made several reads. A single read needs no check,
-    // which could fail because a computed key prefix may differ on this thread.
+    // If the original lookup read only one key, replay the value without comparing keys. A computed
+    // key prefix may differ on this thread, so the keys might not match.
     return readCount == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
         ? valueToReplay
         : null;
@@ -144,8 +144,8 @@ public final class WriterRead {
   }
 
   /**
-   * Makes a repeated {@code sync} lookup skip its read, after a failure or an unreadable hit.
-   * Returns false if the first lookup was an ordinary miss.
+   * Discards the failure or unreadable hit of a {@code sync} lookup, so that repeating the lookup
+   * loads the value without reading again. Returns false if the lookup was an ordinary miss.
    */
   public boolean rejectSyncReply() {
     rejectedReply = syncReply;

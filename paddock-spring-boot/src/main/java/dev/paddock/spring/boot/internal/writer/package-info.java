@@ -14,7 +14,7 @@
  *       an early refresh becomes an {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup
  *       to the interceptor.
  *   <li>{@code StoreWriters} has the writers of one connection factory, and the outbox's {@code
- *       WriteDecorator}.
+ *       WriteHooks}.
  *   <li>{@code AdoptedPut} and {@code AdoptedWrites} send writes through the engine. {@code
  *       ProbingDeleter}, {@code CustomWriterDeleter} and {@code FactoryDeleter} delete keys.
  *   <li>{@code WriterKey} is one key, and {@code WriterBinding} is one writer with its engine.
