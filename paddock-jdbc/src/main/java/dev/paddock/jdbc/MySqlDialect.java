@@ -40,7 +40,6 @@ final class MySqlDialect {
         || String.valueOf(error.getSQLState()).startsWith("23");
   }
 
-  /** Returns whether an insert into a table or view omitted a column that has no default. */
   static boolean lacksDefault(SQLException error) {
     return error.getErrorCode() == 1364 || error.getErrorCode() == 1423;
   }

@@ -34,7 +34,6 @@ final class NextDueRowFinder {
   private final OutboxStore store;
   private final Environment env;
 
-  /** Maps each known row state to the earliest due time that the next search will look at. */
   private final Map<Long, Long> searchStarts = new ConcurrentSkipListMap<>();
 
   // These fields need no lock, because each poll happens-before the next.
@@ -64,10 +63,7 @@ final class NextDueRowFinder {
     return heads;
   }
 
-  /**
-   * Adds a row state to those that {@link #findHeads} searches, because this relay has just used
-   * it.
-   */
+  /** Includes a state in future searches. The relay calls this when it moves rows to the state. */
   void trackState(long state, long nowMillis) {
     searchStarts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
@@ -97,7 +93,7 @@ final class NextDueRowFinder {
   private List<OutboxRow> searchKnownStates(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
     for (Map.Entry<Long, Long> start : searchStarts.entrySet()) {
-      // Start no later than `recent`, in case the database's clock was set back.
+      // Always search the last ten seconds, in case the database's clock was set back.
       OutboxRow head = store.head(start.getKey(), Math.min(start.getValue(), recent));
       if (head != null) {
         heads.add(head);

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class Outbox implements AutoCloseable {
   private static final String DEFAULT_TABLE = "paddock_outbox";
 
-  /** Allows 59 characters, so that the index name fits PostgreSQL's limit of 63. */
+  /** Limits table names to 59 characters, so that the index name fits PostgreSQL's limit of 63. */
   private static final Pattern TABLE_NAME_PATTERN =
       Pattern.compile("(?:[A-Za-z_][\\w$]*\\.){0,2}[A-Za-z_][\\w$]{0,58}");
 

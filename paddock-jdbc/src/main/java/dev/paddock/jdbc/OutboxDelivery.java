@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends committed rows to Redis. The relay later marks the confirmed rows as delivered. */
 final class OutboxDelivery {
-  /** A confirmed row that does not fit in the queue stays unmarked and is delivered again. */
+  /** If the queue is full, a confirmed row is not marked as delivered, so it is sent again. */
   private static final int MAX_CONFIRMED_ROWS = 100_000;
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
@@ -240,8 +240,8 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
-    // Keep a row on its repeat schedule even if this relay can detect Redis restarts. If the row
-    // left the schedule, a relay that cannot detect restarts would start it over again and again.
+    // Finish a row's scheduled repeats even if this relay can detect Redis restarts. Otherwise, a
+    // relay that cannot detect them would keep putting the row back at the start of the schedule.
     if (row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED) {
       return row.state() + 1;
     }

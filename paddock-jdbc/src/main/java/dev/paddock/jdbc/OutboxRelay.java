@@ -34,10 +34,10 @@ final class OutboxRelay {
   private static final long FIRST_REPEAT_MILLIS = 5_000;
   private static final long SECOND_REPEAT_MILLIS = 30_000;
 
-  /** A due time that is this much later than expected means that the clock was set back. */
+  /** If a row is due this much later than a new row would be, the database clock was set back. */
   private static final long CLOCK_STEP_MILLIS = 10_000;
 
-  /** The pause between counts of the backlog grows with its size, because a count scans it. */
+  /** The pause between backlog counts, per row, because counting a large backlog is expensive. */
   private static final long COUNT_PAUSE_NANOS_PER_ROW = 20_000;
 
   final OutboxDelivery delivery;
@@ -177,7 +177,7 @@ final class OutboxRelay {
     if (head.state() == OutboxRow.FINISHED) {
       return completedFuture(purge(head, now));
     }
-    // All rows in this state went to the same server, so checking the first row is enough.
+    // All rows in this state went to the same server, so one check for a restart covers them all.
     return thenOnExecutor(
         delivery.currentGeneration(head),
         generation -> {

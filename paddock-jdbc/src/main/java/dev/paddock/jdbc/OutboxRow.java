@@ -41,7 +41,6 @@ record OutboxRow(
     this(id, cache, payload, state, dueAt, null);
   }
 
-  /** Returns the state of rows that were delivered to this {@link Generation} of a server. */
   static long stateOf(Generation generation) {
     return generation.id() >>> 2 | 1L << 62;
   }

@@ -24,16 +24,16 @@ interface OutboxStore {
   /** Returns the row that is due first in each state, ordered by state. */
   List<OutboxRow> heads() throws SQLException;
 
-  /** Returns the first row in a state that is due at or after the given time. */
+  /** Returns a state's earliest row that is due at or after {@code dueFrom}, or null. */
   @Nullable OutboxRow head(long state, long dueFrom) throws SQLException;
 
-  /** Returns a batch of rows in the state of {@code head}, from that row up to {@code dueBy}. */
+  /** Returns a batch of rows in {@code head}'s state, due between that row and {@code dueBy}. */
   List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
   /** Reserves the rows still in {@code state} and due by {@code dueBy}, and returns how many. */
   int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
 
-  /** Sets the state and due time of those rows that exist. */
+  /** Sets the state and due time of the given rows, skipping any that no longer exist. */
   void mark(List<byte[]> ids, long state, long dueAt) throws SQLException;
 
   /** Deletes the given rows if they are still in {@code state}. */

@@ -32,7 +32,6 @@ final class RelayStatement implements AutoCloseable {
   private @Nullable PreparedStatement statement;
   private boolean needsRollback;
 
-  /** Wraps a connection. {@code isolation} is the default level of the pool's connections. */
   RelayStatement(Connection connection, OutboxDialect dialect, int isolation) throws SQLException {
     this.connection = connection;
     this.dialect = dialect;

@@ -195,8 +195,8 @@ final class CacheMeters {
   }
 
   /**
-   * Returns the {@link OwnCacheMeters}, registering them on first use. An adopted cache needs them
-   * only if one of Paddock's own caches shares its name. Registering them twice is harmless.
+   * Returns the {@link OwnCacheMeters}, registering them on first use, because an adopted cache
+   * normally never needs them. If two threads race, registering twice is harmless.
    */
   private OwnCacheMeters ownCacheMeters() {
     OwnCacheMeters known = ownCacheMeters;

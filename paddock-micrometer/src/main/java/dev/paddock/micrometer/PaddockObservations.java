@@ -142,7 +142,7 @@ public final class PaddockObservations {
             .contextualName("wait for " + cache)
             .lowCardinalityKeyValue("cache", cache);
     observation.getContext().setParentObservation(parent);
-    // Make the parent current, because tracers prefer the thread's current span.
+    // Open the parent's scope, or a tracer would use this thread's current span as the parent.
     try (Observation.Scope scope = parent == null ? Observation.Scope.NOOP : parent.openScope()) {
       observation.start();
     }

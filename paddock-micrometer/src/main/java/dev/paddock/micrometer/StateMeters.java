@@ -63,7 +63,6 @@ final class StateMeters {
                     && cache.configuration().keyFormat() instanceof RawValues);
   }
 
-  /** Returns the names of the monitored caches whose values Paddock encodes. */
   List<String> ownCaches() {
     return externalQueueSizes.keySet().stream()
         .flatMap(paddock -> paddock.caches().stream())

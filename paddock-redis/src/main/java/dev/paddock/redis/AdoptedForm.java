@@ -81,7 +81,7 @@ public final class AdoptedForm {
   /**
    * Combines a value and its TTL into a payload. The cache's own TTL and jitter do not apply.
    *
-   * @param bytes what Redis is to hold
+   * @param bytes the value to store in Redis
    * @param timeToLive whole milliseconds, at least one; null, zero or negative for no expiry
    * @return what the cache's codec returns for the value
    */
@@ -93,7 +93,7 @@ public final class AdoptedForm {
    * Extracts the application's bytes. A payload that was read from Redis carries no TTL.
    *
    * @param payload what the cache's codec is given to decode
-   * @return a copy of what Redis holds
+   * @return a copy of the value as stored in Redis
    * @throws IllegalArgumentException if it is not the payload of an adopted value
    */
   public static byte[] bytes(byte[] payload) {

@@ -142,7 +142,6 @@ final class EntryFormat {
     return tags;
   }
 
-  /** Encodes the header fields that identify a stored entry. */
   static byte[] identity(StoredEntry entry) {
     byte[] header = new byte[FIXED_HEADER_BYTES];
     putHeader(header, entry, FIXED_HEADER_BYTES);
@@ -243,7 +242,6 @@ final class EntryFormat {
     return count * VERSION_DIGITS + 2;
   }
 
-  /** Adds the {@link StoredEntry#markerVersions}, if the header has them. */
   private static StoredEntry withVersions(StoredEntry entry, byte[] bytes, int end) {
     List<String> tags = entry.tags();
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
@@ -259,7 +257,7 @@ final class EntryFormat {
     }
     for (int i = 0; i < versions.length; i++) {
       int from = at + 1 + i * VERSION_DIGITS;
-      // Read a damaged version as -1. That matches no current version, so the entry is a miss.
+      // Use -1 for a malformed version. It matches no real version, so the entry counts as a miss.
       versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
     }
     return entry.withMarkerVersions(List.of(versions));

@@ -163,7 +163,7 @@ public final class FencedWrite {
   /**
    * Reads the reply.
    *
-   * @param reply the two strings that the script answers
+   * @param reply the two strings that the script returns
    * @return whether the write was accepted
    * @throws IllegalArgumentException if the reply is not from this script
    */

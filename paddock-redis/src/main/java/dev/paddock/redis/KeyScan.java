@@ -106,7 +106,6 @@ record KeyScan(
     return null;
   }
 
-  /** Returns the value's key by removing <code>pdk:adopted:{TAG}:</code> from its lease key. */
   private static byte[] valueKey(byte[] lease) {
     return Arrays.copyOfRange(lease, new String(lease, ISO_8859_1).indexOf('}') + 2, lease.length);
   }

@@ -17,7 +17,6 @@ final class LeaseKeys {
 
   private LeaseKeys() {}
 
-  /** Returns the lease key and the counter key of a name. */
   static byte[][] of(String name) {
     byte[] bytes = name.getBytes(UTF_8);
     // Space the buckets evenly over the slots, so that they spread over a cluster's nodes.

@@ -43,7 +43,7 @@ final class LeaseQueue implements HintSubscription {
   private final ShortLock lock = new ShortLock();
 
   // These fields are guarded by the lock. Both strings list this process and the waiters behind it.
-  // The next acquire sends queueToSend. queueAfterDelay is merged into it when the delay ends.
+  // The next acquire sends queueToSend, which gains queueAfterDelay when the wake-up delay ends.
   private String queueToSend = "";
   private String queueAfterDelay = "";
   private boolean wakeUpPending;

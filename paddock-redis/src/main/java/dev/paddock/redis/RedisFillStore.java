@@ -434,7 +434,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Void> probe(StoreKey key) {
     if (form == ValueForm.ADOPTED) {
-      // Skip the probe script, because the ACL may allow only the application's own keys.
+      // Use the default probe, not the script, as the ACL may allow only the application's keys.
       return FillStore.super.probe(key);
     }
     return discardResult(call(Script.PROBE, key, new byte[0][], Replies::decodeDone));

@@ -43,7 +43,7 @@ final class Node {
   private static final long PROBE_JITTER_NANOS = 250_000_000;
   private static final long NOT_FAILING = Long.MIN_VALUE;
 
-  /** The number of pipelines. A key always uses the same one, so its commands stay in order. */
+  /** A key always uses the same pipeline, so its commands stay in order. */
   private static final int PIPELINES = 4;
 
   private final Environment environment;
@@ -208,8 +208,8 @@ final class Node {
   StoreException onConnectionLost(Connection connection, Throwable cause) {
     connection.setBroken();
     if (!NonReconnectingConnection.isRetired(connection)) {
-      // Do not replace `identity` after a timeout. The circuit breaker would see a new server and
-      // restart its count of timeouts.
+      // Keep the server's identity after a timeout, or the circuit breaker would see a new server
+      // and restart its count of timeouts.
       if (isTimeout(cause)) {
         mustResubscribe = true;
       } else {

@@ -57,8 +57,8 @@ final class NonReconnectingConnection extends Connection {
         own.setBroken();
         requireNonNull(own.singleSocketFactory.openedSocket).close();
       } else {
-        // Jedis 6.0 lacks forceDisconnect(), but never reaches this branch: the connection comes
-        // from the application's RedisClient, a class that only later versions have.
+        // forceDisconnect() is missing in Jedis 6.0, but is safe to call here. This connection
+        // comes from the application's RedisClient, a class that exists only in later versions.
         connection.forceDisconnect();
       }
     } catch (IOException e) {

@@ -40,7 +40,7 @@ final class ObservedSocket extends Socket {
             }
             return count;
           } catch (SocketTimeoutException e) {
-            // Check available(), because the reply may have arrived during a JVM pause.
+            // Keep reading if bytes are available, because a JVM pause may have caused the timeout.
             if (timeouts > silenceTracker.extraTimeouts() && in.available() == 0) {
               throw e;
             }

@@ -41,7 +41,7 @@ final class SentinelRoutes implements Routes {
   /** How long the Sentinels may take to learn of a failover. */
   private static final long SENTINEL_LAG_NANOS = 2_000_000_000L;
 
-  /** The steps that share the connect timeout: asking the Sentinels, and checking the primary. */
+  /** Splits the connect timeout between asking the Sentinels and checking the primary. */
   private static final int CONNECT_STEPS = 2;
 
   private static final long NEVER = Long.MIN_VALUE;

@@ -52,7 +52,7 @@ final class BackgroundConnectTransport implements RedisTransport {
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
-    // Keep these two reads in order, or a connect that succeeds between them would look failed.
+    // Read the flag first, or a connect that succeeds between these two reads would look failed.
     boolean tried = opener.hasFirstAttemptEnded();
     RedisTransport connected = opener.openedStore();
     if (connected != null) {

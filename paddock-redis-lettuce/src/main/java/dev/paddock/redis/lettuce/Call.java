@@ -49,18 +49,16 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   }
 
   interface Owner {
-    /** Called exactly once for each command, when it ends. */
+    /** Called exactly once for each command. */
     void onEnded();
 
     default void onReconnectNeeded() {}
 
-    /** Called when any part of a reply arrives. */
     default void onProgress() {}
 
     /** Called when a complete reply has arrived, unless it is an error. */
     default void onReply(@Nullable Object reply) {}
 
-    /** Creates the exception for a command that got no reply. */
     StoreException noReplyException(Throwable cause, boolean mayHaveHappened);
   }
 
@@ -68,7 +66,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   private volatile boolean encoded;
   private boolean needsAsking;
 
-  @SuppressWarnings("UnusedVariable") // accessed through the OPEN VarHandle
+  @SuppressWarnings("UnusedVariable") // True until the call ends; accessed through a VarHandle.
   private volatile boolean open = true;
 
   Call(

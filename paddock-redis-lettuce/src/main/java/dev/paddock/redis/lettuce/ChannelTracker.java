@@ -89,7 +89,7 @@ final class ChannelTracker {
             .thenCompose(done -> drain(eventLoops))
             .thenRun(() -> close(channel -> true))
             .thenCompose(done -> drain(eventLoops))
-            // Drain again, because closing a channel queues its handlers' work as another task.
+            // Wait again, because closing a channel queues its handlers' work as another task.
             .thenCompose(done -> drain(eventLoops)));
   }
 

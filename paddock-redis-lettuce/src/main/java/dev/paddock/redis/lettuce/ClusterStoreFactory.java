@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class ClusterStoreFactory implements StoreFactory {
 
   /**
-   * How many command timeouts a handshake or a topology read may take. It is short, so that a dead
-   * node does not delay the discovery of its replacement.
+   * The timeout of a handshake or a topology read, as a multiple of the command timeout. It is
+   * short, so that a dead node does not delay the discovery of its replacement.
    */
   private static final int NODE_TIMEOUT_FACTOR = 2;
 

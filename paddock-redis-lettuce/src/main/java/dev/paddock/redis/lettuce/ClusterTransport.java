@@ -154,8 +154,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   /**
-   * Sends a command to any primary that answers. An argument that is one of {@link
-   * AnyShardReader#ROUTING_KEYS} is replaced with the routing key for that primary.
+   * Sends a command to any primary that answers. If the command has a dummy key from {@link
+   * AnyShardReader#ROUTING_KEYS}, each attempt replaces it with one that its target primary owns.
    */
   CompletionStage<List<byte[]>> sendToAnyPrimary(String... words) {
     return anyShardReader.send(
@@ -225,8 +225,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   /**
    * Returns how long the key's server has sent nothing. After a redirect or failover, several nodes
-   * can have pending commands for the key's slot, and the longest time counts. If no node has any,
-   * the slot's primary counts.
+   * can have pending commands for the key's slot, so this returns their longest silence. If no
+   * commands are pending, it returns the silence of the slot's primary.
    */
   @Override
   public long silentNanos(byte[] key) {

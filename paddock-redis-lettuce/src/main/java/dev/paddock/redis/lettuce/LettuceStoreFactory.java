@@ -43,9 +43,7 @@ final class LettuceStoreFactory implements StoreFactory {
   private final RedisURI uri;
   private final ReadFrom readFrom;
 
-  /**
-   * Uses the application's client, or creates one if it is null. Pass a copy of the mutable URI.
-   */
+  /** Creates a factory that owns the URI. If the client is null, each store creates its own. */
   LettuceStoreFactory(@Nullable RedisClient applicationClient, RedisURI uri, ReadFrom readFrom) {
     this(applicationClient, ClientTemplate.DEFAULT, uri, readFrom);
   }
@@ -66,7 +64,7 @@ final class LettuceStoreFactory implements StoreFactory {
     return open(environment, options, RedisFillStore::open);
   }
 
-  /** Returns a factory of lock stores that wait for replicas to acknowledge each lease. */
+  /** Returns a factory of lock stores that wait for this many replicas to acknowledge a lease. */
   LeaseStoreFactory leaseStoreFactory(int replicas) {
     return (environment, options) ->
         open(

@@ -225,7 +225,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     } finally {
       lock.unlock();
     }
-    // Send one command and fail the rest. ConnectionGuard needs a write to detect a dead peer.
+    // Fail all commands but one. Send that one, because ConnectionGuard checks for a dead
+    // connection only when something is written.
     dispatch(stalled.remove());
     stalled.forEach(call -> failUnsent(call, "the server has stopped answering"));
   }
@@ -284,7 +285,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     drain();
   }
 
-  /** Starts queueing commands. Lettuce also reports each failed handshake, which is ignored. */
+  /** Starts queueing commands. Ignores the repeated calls that failed handshakes cause. */
   void onDisconnected() {
     lock.lock();
     try {
@@ -348,7 +349,6 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Changes the state unless the link is closed, and removes and returns the queued commands. */
   private Deque<Call<?>> transitionTo(State next) {
     lock.lock();
     try {

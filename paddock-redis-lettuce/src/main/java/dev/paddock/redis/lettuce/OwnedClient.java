@@ -69,7 +69,6 @@ final class OwnedClient implements NettyCustomizer {
   private final ClientResources resources;
   private final AbstractRedisClient client;
 
-  /** Starts a client for one server or for Sentinels. */
   OwnedClient(
       ClientTemplate template,
       Environment environment,

@@ -33,10 +33,9 @@ final class PrimaryCheck {
   private final long timeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
-  /** Counts connects, disconnects and ROLE results. A check is abandoned if this changes. */
+  /** Incremented at each connect, disconnect and ROLE result, which cancels any earlier check. */
   private final AtomicLong eventCount = new AtomicLong();
 
-  /** Creates a check that waits {@code timeoutNanos} for ROLE. {@code sendRole} may throw. */
   PrimaryCheck(
       Environment environment,
       Link link,

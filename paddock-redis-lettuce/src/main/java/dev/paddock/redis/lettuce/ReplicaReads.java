@@ -26,7 +26,7 @@ final class ReplicaReads implements Call.Owner {
   private final long timeoutNanos;
   private final AtomicInteger pending = new AtomicInteger();
 
-  /** The nanoTime of the last replica timeout. It starts so old that replicas are not skipped. */
+  /** The nanoTime of the last replica timeout, after which replicas are skipped for a second. */
   private volatile long lastTimeoutNanos;
 
   /**

@@ -44,7 +44,7 @@ final class SentinelPrimary implements Primary {
   private final long commandTimeoutNanos;
   private final SentinelWatch watch;
 
-  /** Runs events one at a time, so that the link never gets one from a replaced connection. */
+  /** Serializes failovers and connection events, so that an old connection's events are ignored. */
   private final Serial serial =
       new Serial(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));

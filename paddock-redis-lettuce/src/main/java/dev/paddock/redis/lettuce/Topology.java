@@ -70,7 +70,6 @@ final class Topology {
     return names;
   }
 
-  /** Returns the {@code host:port} of each primary that owns slots. */
   Set<String> primaryAddresses() {
     Set<String> names = new HashSet<>();
     for (RedisClusterNode node : client.getPartitions()) {
@@ -81,7 +80,6 @@ final class Topology {
     return names;
   }
 
-  /** Requests a refresh. Never blocks. */
   void refresh() {
     if (!closed) {
       refresh.request();
@@ -131,7 +129,7 @@ final class Topology {
     } catch (UnknownHostException e) {
       log.log(System.Logger.Level.DEBUG, "cannot resolve the target of a redirect", e);
     }
-    // If only one node has this port, use it. If that guess is wrong, the node redirects again.
+    // No address matched, so guess by the port. A wrong node just redirects the command again.
     return candidates.size() == 1 ? candidates.get(0) : host;
   }
 
