@@ -81,7 +81,7 @@ final class RecentGenerations {
 
   private static CompletableFuture<Generation> shareOrReread(
       Shard shard, Reading latest, Supplier<CompletableFuture<Generation>> read) {
-    // If the shared read fails, read with this caller's key: an ACL may deny only the other key.
+    // Read again if the shared read fails: an ACL may deny only the key that its sender used.
     return latest
         .reply
         .handle((generation, error) -> error == null && !shard.needsReadPerKey)

@@ -62,7 +62,7 @@ public record Claimant(
     Claimant claimant();
   }
 
-  /** Returns a copy that waits for no other load, and gets a fresh timeout for its permit. */
+  /** Returns a copy that waits for no other load, and may wait a full timeout for its permit. */
   public Claimant withoutWaiting() {
     return new Claimant(
         method,

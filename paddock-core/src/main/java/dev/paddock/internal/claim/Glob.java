@@ -17,7 +17,7 @@ final class Glob {
   /** The pattern's elements other than stars, in order. Each matches one byte. */
   private final List<IntPredicate> steps = new ArrayList<>();
 
-  /** The indexes of the steps that follow a star. A trailing star is at {@code steps.size()}. */
+  /** The indexes of the byte matchers that follow a star. A trailing star is one past the last. */
   private final BitSet stars = new BitSet();
 
   Glob(String pattern) {

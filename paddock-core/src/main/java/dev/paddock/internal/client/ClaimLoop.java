@@ -59,7 +59,6 @@ public final class ClaimLoop<V> {
     }
   }
 
-  /** Holds either a load for the caller to run, or the value to return. */
   private record Step<V>(@Nullable OpenLoad load, @Nullable V value) {}
 
   private final AppKey<V> key;

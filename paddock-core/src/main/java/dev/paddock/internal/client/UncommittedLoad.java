@@ -115,7 +115,6 @@ public final class UncommittedLoad {
         });
   }
 
-  /** Returns whether the transaction evicted the key and another value has been stored since. */
   boolean isOvertaken(AppKey.Signals<?> signals) {
     return evictedByTransaction && signals.readAgain() != null;
   }

@@ -168,7 +168,7 @@ public final class Barriers {
     return labels;
   }
 
-  /** Returns the TTL limit that applies if the store cannot detect lost invalidation records. */
+  /** Returns the longest TTL of a value if the store cannot detect lost invalidation records. */
   public long retentionMillis() {
     return retentionMillis;
   }
@@ -241,7 +241,7 @@ public final class Barriers {
     return marker.nowMillis() + skewMillis - marker.barrierMillis();
   }
 
-  /** Caches a timestamp and version from the primary, without postponing the next periodic read. */
+  /** Caches a marker that was read from the primary. It does not postpone the periodic reread. */
   void observe(String label, Marker marker, long sentNanos) {
     versions.observe(label, marker.version(), marker.logLength(), sentNanos);
     update(label, marker.barrierMillis(), sentNanos - LONG_AGO_NANOS);
@@ -450,7 +450,6 @@ public final class Barriers {
     batch.waiting.forEach(waiting -> waiting.accept(failure.get()));
   }
 
-  /** Caches an invalidation timestamp from a command that was sent at {@code asOfNanos}. */
   private void update(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
     CachedBarrier by = barrierFor(label);

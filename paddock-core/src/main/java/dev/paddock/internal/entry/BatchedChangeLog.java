@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 /** Batches requests to the change log, with one command in flight at a time. */
 final class BatchedChangeLog {
 
-  /** Fails a request if the store has no change log that this client can use. */
   static final class Refused extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -143,7 +142,7 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // If a failure is draining the queue, leave the flag set, because sendNext() runs next.
+      // Keep `sending` set when a failure drains the whole queue, because sendNext() runs next.
       sending = !taken.isEmpty() || most > BATCH_SIZE;
     } finally {
       lock.unlock();
@@ -187,7 +186,8 @@ final class BatchedChangeLog {
     replies.incrementAndGet();
     Sample sample = new Sample(times.get(0), env.nanoTime());
     Sample best = bestSample(sample, sentNanos);
-    // Remember this process's changes. A read that creates the log counts as changing every key.
+    // If this batch changed the log, remember when its reply arrived. Even a read is a change
+    // if it creates the log, because a new log treats every key as changed at that time.
     if (times.lastIndexOf(sample.micros) > 0
         || batch.stream().anyMatch(call -> call.request.records())) {
       ownChanges.putIfAbsent(sample.micros, sample.receivedNanos);

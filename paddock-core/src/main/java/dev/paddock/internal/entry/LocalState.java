@@ -29,7 +29,6 @@ public final class LocalState<K, V> implements ChangeListener {
   private static final int MAX_OUTAGE_BYTES =
       (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
 
-  /** A failed load and the end of its backoff. */
   public record Failure(Throwable cause, long untilNanos) {}
 
   private final EngineContext engine;

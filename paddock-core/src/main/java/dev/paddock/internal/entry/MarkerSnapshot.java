@@ -47,8 +47,9 @@ public final class MarkerSnapshot {
   }
 
   /**
-   * Adds the marker versions to a loaded entry, and makes the markers outlive it. An entry that
-   * can't be shown to be valid gets a load start of 0, which every reader treats as invalidated.
+   * Adds the {@link MarkerVersions} to a loaded entry, and extends the markers' TTLs beyond its
+   * own. An entry that can't be shown to be valid gets a load start of 0, which every reader treats
+   * as invalidated.
    */
   public void addVersionsToLoad(StoredEntry entry, long ttlMillis, Consumer<StoredEntry> then) {
     Consumer<Boolean> finish =

@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * Only the primary can reject a value.
  */
 final class MarkerVersions {
-  /** A marker's last known state. {@code sinceNanos} is when its version was first seen. */
   record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}
 
   private static final Seen NEVER_SEEN = new Seen(NO_VERSION, 0, 0, 0);
@@ -77,7 +76,6 @@ final class MarkerVersions {
     observe(label, NO_VERSION, lastSeen(label).logLength, env.nanoTime());
   }
 
-  /** Checks an entry against the cached versions, without a round trip. */
   Verdict check(StoredEntry entry) {
     List<Long> versions = entry.markerVersions();
     if (versions.isEmpty()) {

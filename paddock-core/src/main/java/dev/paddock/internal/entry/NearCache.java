@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 public final class NearCache<K, V> {
   /*
    * Keys and tags are hashed into stripes, each with a counter that every change increments. An
-   * entry records its key's counter (its stamp) from before it was read, and its tags' counters
-   * from before they were checked. It is valid only while they are unchanged.
+   * entry records its key's counter from before it was read, and its tags' counters from before
+   * they were checked. It is valid only while they are unchanged.
    *
    * A change that arrives between reading a value and caching it is therefore never lost: the entry
    * is invalid from the start. Other keys in the same stripe are invalidated too, which costs each
    * a read.
    *
-   * The generation is a counter for all entries. It is incremented when the cache is cleared, or
-   * when notifications may have been missed.
+   * clearCount applies to all entries. It is incremented when the cache is cleared, or when
+   * notifications may have been missed.
    */
   private static final int STRIPES = 1 << 14;
 

@@ -21,7 +21,6 @@ import java.util.function.Consumer;
 final class SharedCommands<T> {
   private final ShortLock lock = new ShortLock();
 
-  /** For each command in flight, the callers that wait for its next run. */
   private final Map<String, List<StoreCallback<T>>> waiting = new HashMap<>();
 
   void send(String id, Consumer<StoreCallback<T>> command, StoreCallback<T> then) {

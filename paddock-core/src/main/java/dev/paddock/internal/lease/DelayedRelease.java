@@ -21,9 +21,7 @@ final class DelayedRelease {
   private static final long RETRY_NANOS_MIN = 20_000_000L;
   private static final long RETRY_NANOS_MAX = 1_000_000_000L;
 
-  /**
-   * The most delayed releases to track. Further leases are left to expire, if the store can do so.
-   */
+  /** Beyond this many delayed releases, leases are left to expire if the store supports that. */
   private static final int MAX_TRACKED_HOLDS = 10_000;
 
   private final LeaseEngine engine;
@@ -32,7 +30,6 @@ final class DelayedRelease {
   private final long token;
   private final long releaseAtNanos;
 
-  /** How long the final release is retried. */
   private final long retryNanos;
 
   /** The time until which the store is known to keep the lease. */
@@ -58,7 +55,10 @@ final class DelayedRelease {
     this.retryNanos = retryNanos;
   }
 
-  /** Extends or, when due, releases the lease. Reports if it was still held (null: unknown). */
+  /**
+   * Extends the lease, or releases it if the delay is over. The callback receives whether the store
+   * still had the lease, or null if that is unknown.
+   */
   void extendOrRelease(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
     if (releaseAtNanos - now <= 0 || engine.isClosed()) {

@@ -194,8 +194,8 @@ final class HeldLease implements Lease {
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean lastsLongEnough() {
-    // The lease may end 10% of its length before renewFor, which is only an upper bound. If the
-    // full duration is required, allow only about 1%.
+    // Stop renewing up to 10% of a lease time early, because renewFor is only an upper bound. If
+    // the holder needs the full duration, stop only about 1% early.
     long leaseMillis = leaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;

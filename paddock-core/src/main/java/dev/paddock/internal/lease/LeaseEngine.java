@@ -74,10 +74,8 @@ public final class LeaseEngine {
   /** Another owner holds the lease, which expires in {@code leftMillis} (0 if unknown). */
   record Refusal(long leftMillis) implements AcquireAnswer {}
 
-  /** The arguments of a {@link #release} that has not been sent yet. */
   record Release(String name, String owner, long retryNanos, Consumer<@Nullable Boolean> then) {}
 
-  /** A release that is retried in the background. */
   private record CleanUp(
       String name, String owner, long giveUpAtNanos, boolean wasAcquired, long pauseMillis) {
     CleanUp withPause(long millis) {
@@ -85,7 +83,6 @@ public final class LeaseEngine {
     }
   }
 
-  /** A background release that is waiting for the store's reply. */
   private record SentCleanUp(String name, CompletableFuture<Boolean> mayHaveReleased) {}
 
   /** The future of an acquire. Its value is empty if another owner holds the lease. */

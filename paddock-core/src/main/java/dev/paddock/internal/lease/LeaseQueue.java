@@ -254,7 +254,6 @@ final class LeaseQueue {
                     }));
   }
 
-  /** Releases a local holder's lease, or hands it to the next waiter. */
   void release(LeaseEngine.Release release) {
     serial.execute(() -> onRelease(release));
   }

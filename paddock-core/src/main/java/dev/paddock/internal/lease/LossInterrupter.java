@@ -8,9 +8,7 @@ import dev.paddock.Lease;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Interrupts work whose lease is lost. The work's own thread calls {@link #begin} and {@link #end}.
- */
+/** Interrupts work whose lease is lost. Begin and end it on the thread that runs the work. */
 public final class LossInterrupter {
   private static final ThreadLocal<@Nullable LossInterrupter> CURRENT = new ThreadLocal<>();
 

@@ -74,7 +74,6 @@ public final class WorkScope {
     }
   }
 
-  /** Releases the lease, unless a nested call still uses it. */
   CompletableFuture<LeaseOutcome> end() {
     Sharing shared = sharing;
     return shared == null ? DirectCalls.releaseAfter(lease, Duration.ZERO) : shared.leave();

@@ -36,10 +36,8 @@ public final class LoadLimiter {
     /** Returns false for a refresh, which has a lower priority. */
     boolean needsValue();
 
-    /** Returns whether the call was made from inside a loader. */
     boolean isNested();
 
-    /** Returns the permits held by the loaders that made this call. */
     List<Permit> permits();
   }
 
@@ -59,7 +57,7 @@ public final class LoadLimiter {
   private @Nullable PermitLease reservedLease;
   private final BlockedCalls blockedCalls = new BlockedCalls();
 
-  /** All waiting requests. The other sets of requests below are subsets of this one. */
+  /** All waiting permit requests. Each other set of requests in this class is a subset of it. */
   private final Set<Permit> queued = new LinkedHashSet<>();
 
   private final Set<Permit> foreground = new LinkedHashSet<>();
@@ -272,9 +270,9 @@ public final class LoadLimiter {
   }
 
   /**
-   * Tells the other processes that a call is waiting, if that could affect their queues.
-   *
-   * @param key the key whose lease another load holds; null for a cache outside this limit
+   * Records a waiting call for the next report, so that the process it waits for can prioritize the
+   * load, give up the lease or break a deadlock.
+   * @param key the awaited key; null if its cache does not use this load limit
    * @return a task to run when the wait ends
    */
   public Runnable registerWait(Waiter call, @Nullable StoreKey key) {

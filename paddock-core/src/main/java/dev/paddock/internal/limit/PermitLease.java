@@ -102,7 +102,7 @@ final class PermitLease {
     this.limit = limit;
     this.isReserve = isReserve;
     this.limitSize = isReserve ? 1 : limit.permits();
-    // The suffix goes inside the braces to match the ACL pattern pdk:limit:{*}. It cannot collide
+    // "/reserve" goes inside the braces to match the ACL pattern pdk:limit:{*}. It cannot collide
     // with another limit, because limit names contain no slash.
     this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
@@ -195,7 +195,7 @@ final class PermitLease {
                 () -> {
                   if (replyCount == before) {
                     outageSuspected = false;
-                    // Send a report even if idle: only a reply ends the use of the local share.
+                    // Report even if idle, because only a reply shows that the store is back.
                     reportDue = true;
                     useLocalShare(UNREACHABLE);
                   }

@@ -31,7 +31,7 @@ public final class TimeoutBalance {
   private volatile long lastTimeoutAtNanos;
   private volatile int expiryInTimeouts;
 
-  /** The balance. Each timeout adds at most 1, so that one long timeout cannot dominate it. */
+  /** Recent timeouts minus other loads, weighted by duration. One timeout adds at most 1. */
   private volatile double netTimeouts;
 
   public TimeoutBalance(Environment env) {

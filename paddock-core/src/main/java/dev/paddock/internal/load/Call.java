@@ -42,10 +42,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Whether this is a call of {@code Cache.refresh}. */
   final boolean refresh;
 
-  /** Whether the call was made from inside a loader. */
   public final boolean nested = LoadStack.isLoading();
 
-  /** The fleet-wide permits of the loaders that made this call. */
   final List<Permit> permits;
 
   public final NextAttempt nextAttempt;
@@ -137,7 +135,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.context = context;
   }
 
-  /** Sets {@link #isFromBatch} and {@link #bypassesCache} for a call that a loader makes. */
   public void setNesting(boolean fromBatch, boolean direct) {
     this.fromBatch = fromBatch;
     this.bypassesCache = direct;
@@ -235,7 +232,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Returns whether the call has been answered, has failed or has been cancelled. */
   public abstract boolean hasEnded();
 
-  /** Returns whether the caller's thread blocks until the call ends. */
   public abstract boolean blocks();
 
   /** Returns the entry whose tags this call has already found valid, if any. */

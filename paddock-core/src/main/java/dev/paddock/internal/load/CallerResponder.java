@@ -97,7 +97,7 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /** Refuses each caller that {@link WaitPolicy#stopsWaitingForPermit} selects. */
+  /** Refuses callers that wait in vain for a permit, because the loads ahead keep timing out. */
   void endFutileWaits() {
     for (Call<K, V> call : callers.all()) {
       if (table.waitPolicy.stopsWaitingForPermit(call) && callers.remove(call)) {

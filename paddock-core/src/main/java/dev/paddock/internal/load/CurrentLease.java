@@ -30,7 +30,6 @@ final class CurrentLease {
     return lease;
   }
 
-  /** Returns the lease, or null if there is none or it is borrowed. */
   @Nullable FillLease owned() {
     FillLease held = lease;
     return held == null || held.borrowed ? null : held;

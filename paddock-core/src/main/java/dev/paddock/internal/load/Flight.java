@@ -392,8 +392,7 @@ public final class Flight<K, V> {
   void onHit(@Nullable StoredEntry entry) {
     List<Call<K, V>> served = callers.earlyArrivals();
     List<Call<K, V>> again = callers.lateArrivals();
-    // Serve the callers first, so that they do not wait for finish() to unsubscribe (a system
-    // call).
+    // Serve the callers first, because finish() makes a system call to unsubscribe.
     table.stopJoins(key, this);
     table.unregister(this);
     responder.serve(served, entry);
