@@ -272,6 +272,7 @@ public final class LoadLimiter {
   /**
    * Records a waiting call for the next report, so that the process it waits for can prioritize the
    * load, give up the lease or break a deadlock.
+   *
    * @param key the awaited key; null if its cache does not use this load limit
    * @return a task to run when the wait ends
    */

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** The Lua scripts and expiry times that the baselines use. */
+/** The Lua scripts that benchmarks send directly, including Paddock's, and their expiry times. */
 final class LuaScript {
   /** The TTL of cached values, which is long enough that none expires during a benchmark. */
   static final long TTL_MILLIS = 3_600_000;

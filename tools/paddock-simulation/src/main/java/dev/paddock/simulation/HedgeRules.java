@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Checks hedges, in which a waiter takes over a key's lease (I23). The waiter must name the current
  * lease, whose load must be overdue. The required delay doubles with each takeover. Only a
  * read-write transaction may take over sooner, and only if the key is {@linkplain DoubtTracker in
- * doubt}.
+ * doubt}. The delay is not checked after a renewal changes the load's metadata, and runs with
+ * server clock jumps or rollbacks are skipped.
  */
 final class HedgeRules {
   private final World world;

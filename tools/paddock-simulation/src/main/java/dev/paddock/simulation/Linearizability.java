@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks whether a history is linearizable, using the search of Wing and Gong (1993) with the
  * memoization of Lowe (2017). An unanswered operation may take effect at any time after its call,
- * or never.
+ * or never. A history that is too large to search passes.
  */
 final class Linearizability {
   /** Longer histories are not checked, because the search would take too long. */

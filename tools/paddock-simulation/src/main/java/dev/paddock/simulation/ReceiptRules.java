@@ -121,8 +121,8 @@ final class ReceiptRules {
   }
 
   private void checkConfirmation(TrafficCall load, StateAtRequest then) {
-    // Check the whole time since the miss, because the process may learn only during the load that
-    // clients without Paddock delete this key.
+    // Accept a key that was in doubt at any time since the miss, because the process may notice
+    // another client's delete while it is loading.
     boolean allowed =
         (then.confirmable || load.mayWrite())
             && doubtTracker.mayBeInDoubt(
